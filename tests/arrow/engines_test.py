@@ -157,6 +157,45 @@ def test_random_filters_give_the_rows_of_the_whole_table(db, events):
         assert sorted(frame.filter(expression).collect().rows(), key=repr) == sorted(whole.filter(expression).rows(), key=repr), expression
 
 
+@pytest.mark.parametrize("options", ["", "'case_sensitive': 'false'", "'normalize': 'true'", "'ascii': 'true'"])
+def test_random_lazy_queries_equal_those_on_a_copy_beside_any_index(db, node, options):
+    names = ["Anna", "anna", "Zoe", "Zo\u00eb", "Zoe\u0308", "\u00c9mile", "emile", "b"]
+    db.execute('CREATE TABLE t (shop int, "Name" text, n int, PRIMARY KEY (shop, "Name"))')
+    db.execute_many('INSERT INTO t (shop, "Name", n) VALUES (?, ?, ?)', [[1, name, n] for n, name in enumerate(names)])
+    rng, sql, frame = random.Random(SEED), db.duckdb(page_size=3), db.polars("t", page_size=3)
+    copy = frame.collect()
+    sql.execute("CREATE TABLE stored AS FROM t")
+    db.execute("""CREATE CUSTOM INDEX ON t ("Name") USING 'sai'""" + (options and f" WITH OPTIONS = {{{options}}}"))
+    node.tool("tasks", "--wait")
+    for _ in range(60):
+        live, plain, query = frame, copy.lazy(), "FROM {}"
+        for _ in range(rng.randrange(1, 4)):
+            (operator, method), name, rows = rng.choice([("=", "eq"), ("<", "lt"), (">=", "ge")]), rng.choice(names), rng.randrange(9)
+            if rng.random() < 0.4:
+                live, plain, query = live.head(rows), plain.head(rows), f"FROM ({query}) LIMIT {rows}"
+            else:
+                condition = getattr(pl.col("Name"), method)(name)
+                live, plain, query = live.filter(condition), plain.filter(condition), f"FROM ({query}) WHERE Name {operator} '{name}'"
+        assert live.collect().rows() == plain.collect().rows(), query
+        assert sql.sql(query.format("t")).fetchall() == sql.sql(query.format("stored")).fetchall(), query
+
+
+def test_polars_reads_nested_uuids_as_bytes(db):
+    key = uuid.UUID(int=7)
+    db.execute("CREATE TABLE t (k int PRIMARY KEY, s set<uuid>, m map<uuid, int>, p tuple<int, uuid>)")
+    db.execute("INSERT INTO t (k, s, m, p) VALUES (1, ?, ?, ?)", [{key}, {key: 1}, (1, key)])
+    assert db.polars("t").select("s", "p").collect().rows() == [([key.bytes], {"f0": 1, "f1": key.bytes})]
+    assert repr(key.bytes) in repr(db.polars("t").collect()["m"].to_list())
+
+
+def test_releases_that_are_too_old_are_refused(db, monkeypatch):
+    monkeypatch.setattr(pl, "__version__", "1.38.1")
+    monkeypatch.setattr(duckdb, "__version__", "1.5.6")
+    for call in lambda: db.polars("t"), db.duckdb:
+        with pytest.raises(ImportError, match=r"2\.0 or later"):
+            call()
+
+
 def test_uuids_as_strings_are_keys_too(db, travelled):
     db.execute("CREATE TABLE t (k uuid PRIMARY KEY, n int)")
     db.execute_many("INSERT INTO t (k, n) VALUES (?, ?)", [[uuid.UUID(int=n * 10), n] for n in range(20)])

@@ -144,9 +144,12 @@ def test_random_values_are_equal_by_rows_by_arrow_and_through_parquet(db, tmp_pa
     expected = by_rows(db, "t", trees)
     assert len(expected) == 200
     assert by_arrow(db.arrow("SELECT * FROM t", page_size=19), trees) == expected
-    pq.write_table(db.arrow("SELECT * FROM t").read_all(), tmp_path / "t.parquet")
-    assert by_arrow(pq.ParquetFile(tmp_path / "t.parquet").iter_batches(), trees) == expected
-    assert db.write_arrow("back", pq.ParquetFile(tmp_path / "t.parquet").iter_batches()) == 200
+    batches = list(db.arrow("SELECT * FROM t"))
+    if not (depth and os.environ.get("THOLOS_OLDEST")):  # That pyarrow refuses to write a null vector to Parquet.
+        pq.write_table(pa.Table.from_batches(batches), tmp_path / "t.parquet")
+        batches = list(pq.ParquetFile(tmp_path / "t.parquet").iter_batches())
+    assert by_arrow(batches, trees) == expected
+    assert db.write_arrow("back", iter(batches)) == 200
     assert by_rows(db, "back", trees) == expected
     assert db.write_arrow("from_text", db.arrow("SELECT * FROM t", types=dict.fromkeys(names, pa.string()))) == 200
     assert by_rows(db, "from_text", trees) == expected

@@ -42,6 +42,15 @@ def describe(shared: Shared, name: str, options: Options) -> Table:
     return Table(f"{quoted(keyspace)}.{quoted(table)}", {column.name: column for column in columns}, keys[0], keys[1])
 
 
+def compared_by_index(shared: Shared, table: Table, options: Options) -> set[str]:
+    """The columns whose index has options, which can make CQL compare them otherwise than by their bytes."""
+    any_column = next(iter(table.columns.values()))
+    rows = schema_rows(shared, "SELECT options FROM system_schema.indexes WHERE keyspace_name = ? AND table_name = ?",
+                       [any_column.keyspace, any_column.table], options)
+    targets = {of["target"] for (of,) in rows if of.keys() - {"target", "class_name"}}
+    return {name for name in table.columns if {name, quoted(name)} & targets}
+
+
 def tables_of(shared: Shared, keyspace: str, options: Options) -> dict[str, str]:
     """The tables and materialized views: their plain names, and those that CQL takes."""
     if not isinstance(keyspace, str) or not re.fullmatch(IDENTIFIER, keyspace, re.ASCII):

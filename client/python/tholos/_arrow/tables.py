@@ -11,8 +11,9 @@ import pyarrow.dataset
 from .._errors import Error
 from .._settings import ScanOptions
 from .._shared import Shared
-from .arrays import UUIDS, schema_and_choices
-from .catalog import Table, describe, quoted, tables_of
+from . import check_release
+from .arrays import TEXTS, UUIDS, parts_of, schema_and_choices
+from .catalog import Table, compared_by_index, describe, quoted, tables_of
 from .expressions import Condition, columns_and_conditions
 from .pushdown import where_clause
 from .scan import request_options, scan
@@ -50,6 +51,10 @@ class Dataset(pyarrow.dataset.Dataset):  # type: ignore[misc]
     def pages(self, names: Collection[str], conditions: list[Condition]) -> Iterator[pa.RecordBatch]:
         """They have at least these columns, and the rows that meet the conditions. Some are empty."""
         needed = [name for name in self._schema.names if name in names] or self._schema.names[:1]
+        if any(self._table.columns[each.column].type in TEXTS for each in conditions if each.column in self._table.columns):
+            # An index may be newer than this dataset.
+            folded = compared_by_index(self._shared, self._table, request_options(self._options))
+            conditions = [each for each in conditions if each.column not in folded]
         where, values = where_clause(self._table, self._schema, conditions)
         options = self._options.copy()
         options["types"] = {name: chosen for name, chosen in options.get("types", {}).items() if name in needed}
@@ -83,28 +88,44 @@ class Probe(pyarrow.dataset.Dataset):  # type: ignore[misc]
         return iter(())
 
 
+def stored_as(of: pa.DataType) -> pa.DataType:
+    """The type with bytes in place of UUIDs."""
+    parts = list(map(stored_as, parts_of(of)))
+    if isinstance(of, pa.MapType):
+        return pa.map_(*parts_of(parts[0]))
+    if isinstance(of, pa.StructType):
+        return pa.struct([field.with_type(part) for field, part in zip(of, parts, strict=True)])
+    return pa.list_(parts[0], getattr(of, "list_size", -1)) if parts else getattr(of, "storage_type", of)
+
+
 def lazy_frame(shared: Shared, name: str, options: ScanOptions) -> polars.LazyFrame:
     """Polars applies the filter itself, because it compares NaN otherwise than Arrow. It has no type for UUIDs."""
     import polars
     import polars.io.plugins
+    check_release(polars)
     table, options = describe(shared, name, request_options(options)), options.copy()
     options["types"] = {**{each.name: pa.string() for each in table.columns.values() if each.type in UUIDS}, **options.get("types", {})}
     dataset = Dataset(shared, table, options)
 
+    stored = pa.schema([field.with_type(stored_as(field.type)) for field in dataset.schema])
+
+    def frame_of(page: pa.RecordBatch) -> polars.DataFrame:
+        return polars.DataFrame(pa.record_batch({name: page[name].view(stored.field(name).type) for name in page.schema.names}))
+
     def frames(columns: list[str] | None, predicate: polars.Expr | None, rows_max: int | None, _: int | None) -> Iterator[polars.DataFrame]:
         names, probe, rows = dataset.schema.names if columns is None else columns, Probe(dataset.schema), 0
-        if predicate is not None:
+        # The limit counts rows before the filter, so it must see them all.
+        if predicate is not None and rows_max is None:
             polars.scan_pyarrow_dataset(probe).filter(predicate).collect()
         for page in dataset.pages({*names, *(() if predicate is None else predicate.meta.root_names())}, probe.conditions):
-            frame = polars.DataFrame(page)
-            frame = frame if predicate is None else frame.filter(predicate)
-            frame = frame if rows_max is None else frame.head(rows_max - rows)
-            yield frame[names] if names else frame
+            frame = frame_of(page if rows_max is None else page.slice(0, rows_max - rows))
             rows += len(frame)
+            frame = frame if predicate is None else frame.filter(predicate)
+            yield frame[names] if names else frame
             if rows_max is not None and rows >= rows_max:
                 return
 
-    return polars.io.plugins.register_io_source(frames, schema=polars.DataFrame(dataset.schema.empty_table()).schema)
+    return polars.io.plugins.register_io_source(frames, schema=polars.DataFrame(stored.empty_table()).schema)
 
 
 def check_case(names: Collection[str]) -> None:
@@ -115,6 +136,7 @@ def check_case(names: Collection[str]) -> None:
 def attach(shared: Shared, keyspace: str, connection: duckdb.DuckDBPyConnection | None, prefix: str,
            options: ScanOptions) -> duckdb.DuckDBPyConnection:
     import duckdb
+    check_release(duckdb)
     for_requests, types = request_options(options), options.get("types", {})
     names = tables_of(shared, keyspace or (shared.keyspace and quoted(shared.keyspace)), for_requests)
     if unknown := [each for each in types if each.partition(".")[0] not in names or "." not in each]:
