@@ -34,6 +34,7 @@ bool StatementParser::CreateType(CreateTypeStatement* out) {
     FieldDefinition& field = out->fields.emplace_back();
     field.position = position();
     if (!Name("a field name", &field.name) || !Type(&field.type)) return false;
+    while (At(TokenKind::kComma) && At(TokenKind::kComma, 1)) Accept(TokenKind::kComma);
   } while (Accept(TokenKind::kComma) && !At(TokenKind::kRightParen));
   return Expect(TokenKind::kRightParen);
 }

@@ -48,12 +48,13 @@ bool StatementParser::LikeTable(CreateTableStatement* out) {
   return true;
 }
 
-// A comma may stand before the closing parenthesis.
+// As in Cassandra, spare commas may follow a column.
 bool StatementParser::ColumnsAndKey(CreateTableStatement* out) {
   if (!Expect(TokenKind::kLeftParen)) return false;
   do {
     const bool ok = At(Keyword::kPrimary) ? PrimaryKeyClause(out) : OneColumn(out);
     if (!ok) return false;
+    while (At(TokenKind::kComma) && At(TokenKind::kComma, 1)) Accept(TokenKind::kComma);
   } while (Accept(TokenKind::kComma) && !At(TokenKind::kRightParen));
   if (At(TokenKind::kRightParen) && out->primary_key.partition.empty()) {
     return Contradicts(position(), "expected a PRIMARY KEY, found ')'");

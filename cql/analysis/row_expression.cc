@@ -215,7 +215,11 @@ class CellPropertyExpression final : public RowExpression {
   MaybeValue Evaluate(Evaluation& evaluation) const override {
     const RowView& view = *evaluation.view;
     const ColumnRef& column = selector_.column;
-    if (!column.multi_cell) return HasField(view) ? Of(column.CellIn(view), view) : Value();
+    if (selector_.part_of_frozen) {
+      THOLOS_ASSIGN_OR_RETURN(const Value part, selector_.part_of_frozen->Evaluate(evaluation));
+      if (!part) return Value();
+    }
+    if (!column.multi_cell) return Of(column.CellIn(view), view);
     const DataType& type = column.column->type;
     if (selector_.key) {
       THOLOS_ASSIGN_OR_RETURN(const Value key, selector_.key->Evaluate(evaluation));
@@ -241,16 +245,6 @@ class CellPropertyExpression final : public RowExpression {
   }
 
  private:
-  // Whether a frozen value has the field that is asked for, if one is.
-  bool HasField(const RowView& view) const {
-    if (!selector_.field) return true;
-    std::string scratch;
-    const std::optional<std::string_view> value = selector_.column.ValueIn(view, &scratch);
-    if (!value) return false;
-    const auto parts = data::PartsOf(selector_.column.column->type, *value);
-    return *selector_.field < parts.size() && parts[*selector_.field];
-  }
-
   Value Of(const data::Cell* cell, const RowView& view) const {
     if (cell == nullptr) return Value();
     if (selector_.property != CellProperty::kTtl) return data::EncodeBigint(cell->timestamp);

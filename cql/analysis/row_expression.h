@@ -57,10 +57,11 @@ struct CellSelector {
   ColumnRef column;
   // In a multi-cell column these pick one cell, by its key or field, or the cells of a slice of keys.
   RowExpressionPtr key;
-  std::optional<size_t> field;  // of a frozen one, too: null unless the value has the field
+  std::optional<size_t> field;
   bool is_slice = false;
   RowExpressionPtr from;
   RowExpressionPtr to;
+  RowExpressionPtr part_of_frozen;  // If it is null in a row, so is the result.
 
   // A multi-cell column as a whole yields a value for each cell, or for each field of a UDT.
   bool is_list() const {

@@ -358,13 +358,13 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfCellProperty(const FunctionCall& c
   columns_.push_back(selector.column);
   if (path != nullptr) {
     const bool one_of_cells = selector.column.multi_cell && path->steps.size() == 1;
-    // A frozen value is one cell: that of each of the fields it has.
-    const bool field_of_frozen = !selector.column.multi_cell && path->steps.size() == 1 &&
-                                 path->steps[0].kind == PathStep::Kind::kField;
-    if (field_of_frozen) {
+    // A frozen value is one cell: that of each field and element that it has.
+    if (!selector.column.multi_cell && path->steps.size() == 1 &&
+        (path->steps[0].kind == PathStep::Kind::kField ||
+         path->steps[0].kind == PathStep::Kind::kElement)) {
       AnalyzedSelector base = Column(*column);
       THOLOS_RETURN_IF_ERROR(ApplyStep(path->steps[0], &base));
-      selector.field = column->type.user_type().FindField(path->steps[0].field.name);
+      selector.part_of_frozen = std::move(base.expression);
     } else if (!one_of_cells) {
       return ErrorAt(call.position, "Cannot use selection function ", function, " on a part of ",
                      column->name);

@@ -182,3 +182,20 @@ CREATE CUSTOM INDEX name_words ON files (name) USING 'org.apache.cassandra.index
 -- UPDATED TABLE exact.files
 SELECT k FROM files WHERE name LIKE 'report%';
 -- error invalid: line 1:27 the indexes name_words and folded_name ask for different comparisons of name, so LIKE cannot follow both: drop one of them
+
+CREATE TYPE exact.spare (a int,, b int,,);
+-- CREATED TYPE exact.spare
+
+CREATE TABLE exact.gauges (k int PRIMARY KEY,
+, limits frozen<map<text, int>>,, tags frozen<set<int>>,,);
+-- CREATED TABLE exact.gauges
+
+INSERT INTO exact.gauges (k, limits, tags) VALUES (1, {'high': 9}, {1}) USING TIMESTAMP 4200;
+-- OK
+
+SELECT writetime(limits['high']), writetime(limits['low']), ttl(limits['high']), writetime(tags[1]), writetime(tags[2]) FROM exact.gauges;
+-- writetime(limits['high']) | writetime(limits['low']) | ttl(limits['high']) | writetime(tags[1]) | writetime(tags[2])
+-- 4200 | null | null | 4200 | null
+
+CREATE TABLE exact.no_first (, k int PRIMARY KEY);
+-- error syntax: line 1:30 expected a column name, found ','
