@@ -172,15 +172,17 @@ class Loader {
                                  : IncrementOf(names);
     if (counters_.empty()) PrepareStatics();
     auto prepared = PrepareText(query_);
+    std::vector<std::string> unknown;
     for (size_t i = 0; i < columns_.size(); ++i) {
-      if ((times_.has_value() && times_->Has(i)) ||
-          std::ranges::count(table, columns_[i], &ColumnOfTable::name) > 0)
-        continue;
-      return OfColumns(absl::InvalidArgumentError(
-          absl::StrCat(prepared.ok() ? "there is no column " + columns_[i]
-                                     : std::string(prepared.status().message()),
-                       AdviceOnUnknown(columns_[i]))));
+      if ((!times_.has_value() || !times_->Has(i)) &&
+          std::ranges::count(table, columns_[i], &ColumnOfTable::name) == 0)
+        unknown.push_back(columns_[i]);
     }
+    if (!unknown.empty())
+      return OfColumns(absl::InvalidArgumentError(
+          absl::StrCat(prepared.ok() ? "there is no column " + unknown[0]
+                                     : std::string(prepared.status().message()),
+                       AdviceOnUnknown(unknown))));
     NoteOrderOfStatics(table);
     if (!prepared.ok()) return OfColumns(prepared.status());
     prepared_ = *std::move(prepared);
@@ -190,7 +192,7 @@ class Loader {
   }
 
   // While a key column has no field, the unknown field may be the one for it.
-  std::string AdviceOnUnknown(const std::string& field) const {
+  std::string AdviceOnUnknown(const std::vector<std::string>& fields) const {
     for (const std::string& key : keys_) {
       if (std::ranges::count(columns_, key) == 0)
         return absl::StrCat(
@@ -198,7 +200,12 @@ class Loader {
             ". Correct the header, or list the columns in the order of the fields: COPY ",
             options_.table.keyspace, ".", options_.table.table, " (", key, ", ...) FROM");
     }
-    return absl::StrCat("; SKIPCOLS = '", field, "' leaves that field out");
+    // A later SKIPCOLS replaces an earlier one.
+    std::vector<std::string> skipped = options_.skip_columns;
+    skipped.insert(skipped.end(), fields.begin(), fields.end());
+    return absl::StrCat("; SKIPCOLS = ", data::QuoteString(absl::StrJoin(skipped, ", ")),
+                        " leaves ", fields.size() == 1 ? "that field" : "the unknown fields",
+                        " out");
   }
 
   void NoteOrderOfStatics(const std::vector<ColumnOfTable>& table) const {

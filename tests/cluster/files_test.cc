@@ -324,6 +324,8 @@ TEST_F(FilesTest, KeepsWriteTimesTtlsStaticValuesAndNaN) {
   EXPECT_TRUE(Eventually(absl::Seconds(30), [this] { return Rows("t") == "1,x,2\n3,,NaN\n"; }))
       << Rows("t");
   EXPECT_THAT(Load("t", Write("u.csv", "k,a,b,z\n5,a,1,b\n")).output, HasSubstr("SKIPCOLS = 'z'"));
+  const std::string wide = Write("wide.csv", "x,k,a,y,b,z\n0,5,a,0,1,b\n");
+  EXPECT_THAT(Load("t", wide, "SKIPCOLS = 'y'").output, HasSubstr("SKIPCOLS = 'y, x, z'"));
   std::string rows = "p,c,s\n";
   for (int c = 0; c < 2000; ++c)
     absl::StrAppend(&rows, c % 20, ",", c, c == 1999 ? ",last\n" : ",usual\n");
