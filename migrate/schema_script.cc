@@ -60,7 +60,7 @@ StatementSubject SubjectOf(std::string_view statement) {
 }
 
 // Cassandra writes one column on each line, but can omit the comma after a dropped one. Masks are taken out.
-std::string WithColumnsMended(std::string_view statement, std::vector<std::string>* ignored) {
+std::string WithColumnsMended(std::string_view statement, SchemaScript* script) {
   using Kind = cql::TokenKind;
   std::vector<cql::Token> tokens;
   for (cql::Lexer lexer(statement); tokens.empty() || tokens.back().kind != Kind::kEnd;)
@@ -77,8 +77,9 @@ std::string WithColumnsMended(std::string_view statement, std::vector<std::strin
     if (depth == mask_depth && ends_column) mask_depth = -1;
     if (token.keyword == cql::Keyword::kMasked && tokens[i + 1].keyword == cql::Keyword::kWith) {
       mask_depth = depth;
-      ignored->push_back(base::StrCat("the mask on line ", token.position.line,
-                                      " of its definition, so all readers see that column"));
+      script->has_masks = true;
+      script->ignored.push_back(base::StrCat("the mask on line ", token.position.line,
+                                             " of its definition, so all readers see that column"));
     }
     const bool lacks_comma = depth == 1 && begins_line && token.kind != Kind::kRightParen &&
                              tokens[i - 1].kind != Kind::kComma &&
@@ -152,7 +153,7 @@ absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text) {
     auto parsed = cql::Parse(each.text, {.start = each.start});
     const cql::Keyword created = WhatIsCreated(each.text);
     if (!parsed.ok()) {
-      if (auto mended = cql::Parse(WithColumnsMended(each.text, &script.ignored)); mended.ok())
+      if (auto mended = cql::Parse(WithColumnsMended(each.text, &script)); mended.ok())
         parsed = std::move(mended);
     }
     // A statement that is cut off may have been followed by others.

@@ -28,6 +28,7 @@ struct SchemaScript {
   std::vector<cql::AlterTableStatement> alterations;  // ADD and DROP
   std::vector<cql::CreateIndexStatement> indexes;
   std::vector<std::string> ignored;  // for each other statement, why
+  bool has_masks = false;            // `table` is without them
 
   TableName name() const { return {table.table.keyspace, table.table.name}; }
 };

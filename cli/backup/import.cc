@@ -34,6 +34,8 @@ namespace {
 // No node's clock may be behind ConvertOptions::import_seconds.
 constexpr int64_t kImportClockMarginSeconds = 60;
 constexpr int kImportReplicationFactor = 3;
+constexpr char kPartialAdvice[] =
+    "--partial loads the rest, which can show deleted rows and overwritten values";
 
 struct ImportArguments {
   std::vector<std::string> paths;
@@ -41,6 +43,9 @@ struct ImportArguments {
   std::string table;
   std::string work = ".";
   bool ignore_space = false;
+  bool partial = false;
+  bool drop_masks = false;
+  bool drop_unlisted_columns = false;
 };
 
 std::string RealPathOf(const std::string& path) {
@@ -112,6 +117,8 @@ class ImportCommand {
     for (const std::string& note : sources.notes) std::cout << "note: " << note << "\n";
     for (const absl::Status& why : sources.left_out) LeaveOut(why.message());
     if (sources.tables.empty()) throw CLI::RuntimeError(1);
+    if (!arguments_.partial && (left_out_ > 0 || !sources.warnings.empty()))
+      Fail(absl::StrCat("nothing is imported, because of the findings above. ", kPartialAdvice));
     const migrate::TargetCluster cluster{
         .run =
             [this](const std::string& statement) { return RunForRawRows(connection_, statement); },
@@ -121,16 +128,15 @@ class ImportCommand {
     for (const auto& [name, source] : sources.tables) remaining_.insert(name.ToString());
     for (const auto& [name, source] : sources.tables) {
       remaining_.erase(name.ToString());
-      auto target = migrate::PrepareTarget(cluster, name, source.scripts, source.dropped);
-      if (target.ok()) LeaveOutUnlistedColumns(source, &*target);
-      const absl::Status status = target.ok() ? ImportTable(*target, source) : target.status();
+      const absl::Status status = ImportTable(cluster, name, source);
       if (!status.ok()) LeaveOut(absl::StrCat("table ", name.ToString(), ": ", status.message()));
     }
     for (const auto& [name, view] : sources.views) CreateView(name, view);
     if (left_out_ > 0) {
-      Fail(
-          "the import is incomplete. Older rows and values may be visible in place of what was "
-          "left out");
+      Fail(absl::StrCat("the import is incomplete",
+                        arguments_.partial
+                            ? ". Older rows and values may be visible in place of what was left out"
+                            : ""));
     }
     if (!sources.warnings.empty())
       Fail("all files are imported, but deleted rows may have come back. See the first warnings");
@@ -175,13 +181,18 @@ class ImportCommand {
     return converted;
   }
 
-  static void LeaveOutUnlistedColumns(const migrate::SourceTable& source,
-                                      migrate::ImportTarget* target) {
+  absl::Status LeaveOutUnlistedColumns(const migrate::SourceTable& source,
+                                       migrate::ImportTarget* target) const {
+    std::vector<std::string> unlisted;
     for (const std::string& column : source.unlisted_columns) {
       if (target->table.Find(column) == nullptr && target->dropped.try_emplace(column, 0).second)
-        std::cerr << "warning: schema.cql lacks column " << column << " of "
-                  << target->table.QualifiedName() << ", so it counts as dropped\n";
+        unlisted.push_back(column);
     }
+    if (unlisted.empty() || arguments_.drop_unlisted_columns) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the files have values of ", absl::StrJoin(unlisted, ", "),
+        ", which schema.cql lacks. Add these columns to the table. If they were dropped, "
+        "--drop-unlisted-columns leaves their values out"));
   }
 
   // Each cluster gives a list's elements ids of its own, so equal writes do not merge.
@@ -256,8 +267,16 @@ class ImportCommand {
                       ". Run the command again to resume"));
   }
 
-  absl::Status ImportTable(const migrate::ImportTarget& target,
+  absl::Status ImportTable(const migrate::TargetCluster& cluster, const migrate::TableName& name,
                            const migrate::SourceTable& source) {
+    if (!arguments_.drop_masks &&
+        std::ranges::any_of(source.scripts, &migrate::SchemaScript::has_masks))
+      return absl::FailedPreconditionError(
+          "it has masked columns, and Tholos has no masks. --drop-masks imports it, and shows "
+          "their values to every role that may read the table");
+    THOLOS_ASSIGN_OR_RETURN(migrate::ImportTarget target,
+                            migrate::PrepareTarget(cluster, name, source.scripts, source.dropped));
+    THOLOS_RETURN_IF_ERROR(LeaveOutUnlistedColumns(source, &target));
     const std::string table = target.table.QualifiedName();
     THOLOS_RETURN_IF_ERROR(Await(files_.MakeDirectories(arguments_.work)));
     const std::string directory =
@@ -269,6 +288,10 @@ class ImportCommand {
       for (const std::string& warning : converted->warnings)
         std::cerr << "warning: " << warning << "\n";
       for (const absl::Status& why : converted->left_out) LeaveOut(why.message());
+      if (!arguments_.partial && !converted->left_out.empty())
+        return absl::FailedPreconditionError(
+            absl::StrCat("nothing of it is loaded, and the converted files stay in ", directory,
+                         ". ", kPartialAdvice));
       if (converted->has_output) Load(table, directory, converted->files);
       PrintImported(table, *converted);
       (void)Await(migrate::RemoveConverted(files_, directory));
@@ -324,6 +347,14 @@ void AddImport(CLI::App& app, GlobalOptions& global) {
       ->check(not_empty);
   command->add_flag("--ignore-space", arguments->ignore_space,
                     "Begins even if a node seems to lack disk space");
+  command->add_flag("--partial", arguments->partial,
+                    "Loads a table although files are damaged, missing or of several snapshots; "
+                    "deleted rows can return");
+  command->add_flag("--drop-masks", arguments->drop_masks,
+                    "Loads tables with masked columns, whose values every reader then sees");
+  command->add_flag(
+      "--drop-unlisted-columns", arguments->drop_unlisted_columns,
+      "Leaves out the columns that the files have, but ScyllaDB's or Medusa's schema.cql lacks");
   command->add_option("--work", arguments->work, "Directory for converted files")
       ->check(not_empty)
       ->capture_default_str();

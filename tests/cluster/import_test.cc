@@ -3,9 +3,11 @@
 #include <fstream>
 #include <map>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/process_cluster.h"
@@ -64,6 +66,7 @@ class ImportTest : public testing::Test {
 
   void CheckOldTombstonesOutlastACompactionBetweenTwoImports();
   void CheckItNamesWhatItLeavesOutAndLoadsTheRest();
+  void CheckItDropsNeitherMasksNorColumnsUnasked();
 
   TemporaryDirectory work_;
   std::optional<ProcessCluster> cluster_;
@@ -120,7 +123,18 @@ void ImportTest::CheckItNamesWhatItLeavesOutAndLoadsTheRest() {
   ASSERT_TRUE(
       cluster_->Execute(0, "CREATE TABLE shop.zstd (k int, c int, v blob, PRIMARY KEY (c, k))")
           .ok());
-  const ProcessResult partial = Import({copy + "/lz4", copy + "/orders", copy + "/zstd"});
+  const auto is_refused = [&](const char* flag) {
+    const ProcessResult refused = Import({copy + "/orders"});
+    EXPECT_EQ(refused.exit_code, 1);
+    EXPECT_THAT(refused.output, HasSubstr(flag));
+    EXPECT_LE(cluster_->Number(0, "SELECT count(*) FROM shop.orders", v1::CONSISTENCY_ONE), 0);
+  };
+  is_refused("--partial");
+  std::filesystem::rename(copy + "/orders/ka-1-Data.db", copy + "/old");
+  is_refused("nothing of it is loaded");
+  std::filesystem::rename(copy + "/old", copy + "/orders/ka-1-Data.db");
+  const ProcessResult partial =
+      Import({"--partial", copy + "/lz4", copy + "/orders", copy + "/zstd"});
   EXPECT_EQ(partial.exit_code, 1);
   for (const char* part :
        {"oa-2-big-Data.db: offset 0: checksum mismatch", "ka-1-Data.db: unknown SSTable version",
@@ -143,9 +157,34 @@ void ImportTest::CheckItNamesWhatItLeavesOutAndLoadsTheRest() {
   ExpectAnswersOf("oa", 0);
 }
 
+void ImportTest::CheckItDropsNeitherMasksNorColumnsUnasked() {
+  const std::string copy = cluster_->root() + "/edited";
+  std::filesystem::copy(kSamples + "da/orders", copy);
+  std::stringstream original;
+  original << std::ifstream(copy + "/schema.cql").rdbuf();
+  const auto check = [&](const std::string& schema, const std::string& flag) {
+    std::ofstream(copy + "/schema.cql") << schema;
+    const ProcessResult refused = Import({copy});
+    EXPECT_EQ(refused.exit_code, 1);
+    EXPECT_THAT(refused.output, HasSubstr(flag));
+    EXPECT_LE(cluster_->Number(0, "SELECT count(*) FROM shop.orders", v1::CONSISTENCY_ONE), 0);
+    const ProcessResult accepted = Import({flag, copy});
+    EXPECT_EQ(accepted.exit_code, 0) << accepted.output;
+    EXPECT_GT(cluster_->Number(0, "SELECT count(*) FROM shop.orders", v1::CONSISTENCY_ONE), 0);
+    EXPECT_TRUE(cluster_->Execute(0, "DROP KEYSPACE shop").ok());
+  };
+  check(absl::StrReplaceAll(original.str(),
+                            {{"note text,", "note text MASKED WITH system.mask_null(),"}}),
+        "--drop-masks");
+  // ScyllaDB writes this file beside a schema.cql without drops.
+  std::ofstream(copy + "/da-1-bti-Scylla.db").put('x');
+  check(absl::StrReplaceAll(original.str(), {{"note text,", ""}}), "--drop-unlisted-columns");
+}
+
 // The checks share a node, because its start can take seconds.
 TEST_F(ImportTest, KeepsOldTombstonesAndNamesWhatItLeavesOut) {
   Start(1);
+  CheckItDropsNeitherMasksNorColumnsUnasked();
   CheckOldTombstonesOutlastACompactionBetweenTwoImports();
   ASSERT_TRUE(cluster_->Execute(0, "DROP KEYSPACE shop").ok());
   CheckItNamesWhatItLeavesOutAndLoadsTheRest();
