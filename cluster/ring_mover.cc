@@ -408,6 +408,7 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
       if (std::ranges::count(cover, source) == 0) cover.push_back(source);
   }
   RangesByCover remote;
+  RangesByCover held;
   for (const ring::Transfer& transfer : transfers) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
     const ring::ReplicaSet& replicas = ring::ReplicasOf(*state, transfer).natural;
@@ -423,9 +424,12 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
       if (std::ranges::count(replicas, self()) > 0)
         present[table->id] =
             replica::Union(present[table->id], {sstable::IntervalOf(transfer.range)});
-      if (PlanRemote(*now, *state, transfer, table->id,
-                     covers.at({transfer.keyspace, transfer.range.end}), &remote))
+      const ring::ReplicaSet& cover = covers.at({transfer.keyspace, transfer.range.end});
+      if (!cover.empty() && CanCompare(*now, *state, transfer, *table, outages)) {
+        held[{cover, table->id}].push_back(transfer.range);
         continue;
+      }
+      if (PlanRemote(*now, *state, transfer, table->id, cover, &remote)) continue;
       Outages damaged = outages;
       for (const ring::NodeId& source : sources)
         if (avoided_.contains({source, table->id})) damaged.down.insert(source);
@@ -451,6 +455,15 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   for (auto& [from, left] : ranges) uncut.push_back({from.first, from.second, std::move(left)});
   for (auto& [from, left] : remote)
     uncut.push_back({from.first[0], from.second, std::move(left), 0, from.first});
+  for (auto& [from, all] : held) {
+    // A range has a transfer from each datacenter.
+    all.erase(std::ranges::unique(all).begin(), all.end());
+    uncut.push_back({.source = from.first[0],
+                     .table = from.second,
+                     .ranges = moved_.Left({}, from.second, std::move(all)),
+                     .cover = from.first,
+                     .held = true});
+  }
   std::map<std::pair<ring::NodeId, data::TableId>, uint64_t> sizes;
   std::vector<Piece> pieces;
   for (const Piece& whole : uncut) {
@@ -472,16 +485,16 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     // Repair leaves Paxos state alone.
     const bool merges = whole.cover.size() > 1 && *size >= options_.merged_bytes_min &&
                         schema->name != replica::kDecisionsTable;
-    const double held = std::max(ShareHeldBy(*now, *state, schema->keyspace, source), 1e-9);
-    const double bytes_per_share = static_cast<double>(*size) / held;
+    const double stored = std::max(ShareHeldBy(*now, *state, schema->keyspace, source), 1e-9);
+    const double bytes_per_share = static_cast<double>(*size) / stored;
     const double share =
         bytes_per_share < 1 ? 1 : static_cast<double>(piece_bytes) / bytes_per_share;
     const sstable::TokenIntervals fresh = replica::Minus(TokensOfRanges(left), present[table]);
     *growth_bytes += static_cast<uint64_t>(bytes_per_share * replica::ShareOf(fresh));
     present[table] = replica::Union(present[table], fresh);
     for (auto& part : Cut(left, std::clamp(share, 1e-6, 1.0))) {
-      const auto bytes = static_cast<uint64_t>(bytes_per_share * WidthOf(part));
-      pieces.push_back({source, table, std::move(part), bytes, whole.cover, merges});
+      const auto bytes = static_cast<uint64_t>(whole.held ? 0 : bytes_per_share * WidthOf(part));
+      pieces.push_back({source, table, std::move(part), bytes, whole.cover, merges, whole.held});
     }
   }
   co_return pieces;

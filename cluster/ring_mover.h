@@ -156,6 +156,7 @@ class RingMover {
     // If it is not empty, these are all sources of the ranges, and `source` is the first (ring_remote.cc).
     ring::ReplicaSet cover = {};
     bool merges = false;
+    bool held = false;  // This node is a replica of the ranges already.
   };
   using RangesByCover =
       std::map<std::pair<ring::ReplicaSet, data::TableId>, std::vector<data::TokenRange>>;
@@ -219,6 +220,10 @@ class RingMover {
   bool PlanRemote(const Metadata& now, const ring::ClusterState& state,
                   const ring::Transfer& transfer, const data::TableId& table,
                   ring::ReplicaSet sources, RangesByCover* ranges);
+  // Whether this node is a replica of the range already, and can get what it lacks by a repair.
+  bool CanCompare(const Metadata& now, const ring::ClusterState& state,
+                  const ring::Transfer& transfer, const data::TableSchema& table,
+                  const Outages& outages) const;
   base::Task<absl::Status> FetchCover(Piece* piece, uint64_t plan);
 
   // ring_admission.cc

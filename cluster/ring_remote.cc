@@ -1,16 +1,19 @@
-// How a range crosses the link between datacenters once, or not at all.
+// How a range is streamed once, or not at all.
 //
 //   a b c | d e f    Of the new replicas of a datacenter, the one with the lowest id streams first. The others then stream from it.
 //   a+b -> d         Instead of streaming from each of the sources that a quorum's writes need, it has them repaired, and streams
 //                    from one. That is a local one if there is any, as when a dead node is replaced.
+//   a b c -> a       A replica that stays has the range repaired, and streams nothing. A stream would count as an arrival of the whole
+//                    range, and so shelter the replica's deleted rows if it had lost their tombstones (repair/stale.h).
 //
-// Either way the receiver gets every write that its sources had admitted before the change. If a step fails, it streams from them all.
+// Each way the receiver gets every write that its sources had admitted before the change. If a step fails, it streams from them all.
 #include <algorithm>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/ring_mover.h"
 #include "cluster/system_replication.h"
+#include "replica/decisions.h"
 #include "rpc/verbs/datacenters.h"
 
 namespace tholos::cluster {
@@ -59,12 +62,28 @@ bool RingMover::PlanRemote(const Metadata& now, const ring::ClusterState& state,
   return true;
 }
 
+bool RingMover::CanCompare(const Metadata& now, const ring::ClusterState& state,
+                           const ring::Transfer& transfer, const data::TableSchema& table,
+                           const Outages& outages) const {
+  const ring::ReplicaSet& replicas = ring::ReplicasOf(state, transfer).natural;
+  const auto takes_part = [&](const ring::NodeId& node) {
+    return !outages.down.contains(node) && !now.RemovesAsDead(node) &&
+           !state.transition().rebuilds.contains(node) && !avoided_.contains({node, table.id});
+  };
+  // Repair leaves Paxos state alone.
+  return now.FormatLevel() >= rpc::kDatacentersLevel && now.unstreamed.empty() &&
+         transfer.keyspace != kExpendableKeyspace && table.name != replica::kDecisionsTable &&
+         std::ranges::count(replicas, self()) > 0 && std::ranges::all_of(replicas, takes_part) &&
+         !options_.faults.Has("held_ranges_streamed");
+}
+
 // After an error, the piece's source is the one that has failed.
 base::Task<absl::Status> RingMover::FetchCover(Piece* piece, uint64_t plan) {
   size_t needed = piece->cover.size();
-  if (piece->merges && deps_.clock.Now() >= merges_from_) {
+  if (piece->held || (piece->merges && deps_.clock.Now() >= merges_from_)) {
     const base::MonotonicTime began = deps_.clock.Now();
-    for (size_t i = 1; i < needed; ++i) {
+    const size_t needed_after_repair = piece->held ? 0 : 1;
+    for (size_t i = needed_after_repair; i < needed; ++i) {
       piece->source = piece->cover[i];
       THOLOS_CO_RETURN_IF_ERROR(co_await FetchFrom(piece->source, *piece, plan, /*copies=*/false));
     }
@@ -73,7 +92,9 @@ base::Task<absl::Status> RingMover::FetchCover(Piece* piece, uint64_t plan) {
       merged = co_await options_.repair(piece->table, piece->ranges, /*damaged=*/false,
                                         [&] { return !GoesOn(plan); });
     if (merged.ok()) {
-      needed = 1;
+      needed = needed_after_repair;
+    } else if (piece->held && (absl::IsDataLoss(merged) || options_.is_restoring())) {
+      co_return merged;  // The damage may be this node's, and must heal before a stream arrives.
     } else {
       // Attempts that fail take at most a third of the time.
       merges_from_ = deps_.clock.Now() + (2 * (deps_.clock.Now() - began));

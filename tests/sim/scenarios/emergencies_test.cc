@@ -111,6 +111,24 @@ TEST(EmergencyTest, ADatacenterThatIsDroppedWhileItIsDownHandsOverItsWrites) {
   }
 }
 
+// A stream would count as an arrival of the whole range, and so keep healing from dropping a deleted row.
+TEST(EmergencyTest, ReplicasThatStayGetTheLastCopiesOfOthersWithoutAStream) {
+  for (const std::string bug : {"", "held_ranges_streamed", "sources_not_merged"}) {
+    Emergency story({"dc1", "dc1", "dc1"}, Emergency::Simple(3), {bug});
+    story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      const bool lost = sent.verb == rpc::Verb::kWrite || sent.verb == rpc::Verb::kHint;
+      return lost ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+    for (int k = -20; k < 0; ++k)
+      story.Run(base::StrCat("INSERT INTO t.rows (k) VALUES (", k, ")"), Emergency::Level::kOne);
+    story.Alter(Emergency::Simple(1));
+    ASSERT_TRUE(story.Rests());
+    EXPECT_EQ(story.Count("t.rows") == Emergency::kRows + 20, bug != "sources_not_merged");
+    EXPECT_EQ(story.cluster().Counter(1, "tholos_ring_received_bytes_total") > 0,
+              bug == "held_ranges_streamed");
+  }
+}
+
 TEST(EmergencyTest, AReplicationChangeThatWaitsForALostDatacenterIsNotUndone) {
   Emergency story({"dc1", "dc1", "dc1", "dc2", "dc2"}, Emergency::Spread(1, 2));
   story.Lose({3, 4});
