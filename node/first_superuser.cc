@@ -75,6 +75,18 @@ absl::StatusOr<std::string> PasswordOfFile(const std::string& path, const std::s
   return password;
 }
 
+// Gives the pending file its name if the role has its password, and removes it otherwise. Returns whether it was kept.
+absl::StatusOr<bool> SettlePasswordFile(const std::string& pending, const std::string& path,
+                                        const cluster::Role* role) {
+  std::string password;
+  if (!std::getline(std::ifstream(pending), password)) return false;
+  const bool kept = role != nullptr &&
+                    cql::auth::VerifyPassword(password, role->salted_hash.value).value_or(false);
+  if ((kept ? rename(pending.c_str(), path.c_str()) : unlink(pending.c_str())) != 0)
+    return absl::ErrnoToStatus(errno, "cannot rename or remove " + pending);
+  return kept;
+}
+
 }  // namespace
 
 absl::Status EnsureSuperuser(const Config& config, const FirstSuperuserDeps& deps) {
@@ -84,14 +96,16 @@ absl::Status EnsureSuperuser(const Config& config, const FirstSuperuserDeps& dep
   const base::Deadline deadline = deps.clock.Now() + kSuperuserTime;
   cluster::RoleBook::Ptr book = base::BlockOn(shard, AwaitBook(&deps, deadline));
   if (book == nullptr) return base::Annotated(kNeedsPeers, cql::auth::RolesNotReadYet());
-  if (HasSuperuser(*book)) return absl::OkStatus();
+  const std::string path = base::StrCat(config.data_directory, "/", kSuperuserPasswordFile);
+  // A later superuser must not get an earlier one's password.
+  const std::string pending = path + ".new";
+  // An earlier start may have ended just after it had created the role.
+  if (HasSuperuser(*book))
+    return SettlePasswordFile(pending, path, book->roles.Find(config.superuser)).status();
 
   const char* const of_environment = getenv("THOLOS_SUPERUSER_PASSWORD");
   std::string password = config.superuser_password;
   if (password.empty() && of_environment != nullptr) password = of_environment;
-  const std::string path = base::StrCat(config.data_directory, "/", kSuperuserPasswordFile);
-  const std::string pending =
-      path + ".new";  // A later superuser must not get an earlier one's password.
   const bool generates = password.empty();
   if (generates) {
     THOLOS_ASSIGN_OR_RETURN(password, PasswordOfFile(pending, config.data_directory, deps.random));
@@ -102,10 +116,7 @@ absl::Status EnsureSuperuser(const Config& config, const FirstSuperuserDeps& dep
 
   book = base::BlockOn(shard, AwaitBook(&deps, deadline));
   const cluster::Role* const role = book == nullptr ? nullptr : book->roles.Find(config.superuser);
-  const bool in_file = generates && role != nullptr &&
-                       cql::auth::VerifyPassword(password, role->salted_hash.value).value_or(false);
-  if (generates && (in_file ? rename(pending.c_str(), path.c_str()) : unlink(pending.c_str())) != 0)
-    return absl::ErrnoToStatus(errno, "cannot rename or remove " + pending);
+  THOLOS_ASSIGN_OR_RETURN(const bool in_file, SettlePasswordFile(pending, path, role));
   if (book == nullptr || !HasSuperuser(*book)) {
     deps.log.Warning("auth",
                      base::StrCat("no superuser can log in, and \"", config.superuser,

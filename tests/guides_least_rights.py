@@ -30,10 +30,8 @@ COMMANDS = {
     "no login": r"certificates|backup (list|verify) --location",
     "superuser": r"backup restore|backup (create|schedule) --location|undrop|nodetool import",
     "operator": r"backup create|snapshot|repair|decommission|nodetool set\w+",
-    "monitor": r"status|tasks|snapshots|backup list|nodetool get\w+",
+    "monitor": r"status|snapshots|backup list|nodetool get\w+",
 }
-# Where a page needs less. For the ring, `tasks --wait` needs the monitor: it lets other roles wait only for their indexes and views.
-EXCEPTIONS = {("views.md", "tasks"): "application"}
 PASSWORD = "least rights"
 START_SECONDS_MAX = 60
 
@@ -47,13 +45,13 @@ PYTHON_LOGINS = {
 class LeastRights:
     """The stand-ins of one page, in a directory that also keeps what they have run."""
 
-    def __init__(self, page: str, directory: Path, programs: Path) -> None:
+    def __init__(self, directory: Path, programs: Path) -> None:
         self.directory = directory
         directory.mkdir()
         (directory / "ran").touch()
         (directory / "socket").touch()
         for name in ("tholos", "tholosd"):
-            command = shlex.join([sys.executable, __file__, page, str(directory), str(programs / name)])
+            command = shlex.join([sys.executable, __file__, str(directory), str(programs / name)])
             (directory / name).write_text(f'#!/bin/sh\nexec {command} "$@"\n')
             (directory / name).chmod(0o755)
 
@@ -82,12 +80,12 @@ def record(directory: Path, role: str, command: str) -> None:
         file.write(f"{role}\t{command}\n")
 
 
-def role_for(page: str, arguments: list[str]) -> tuple[str, str]:
+def role_for(arguments: list[str]) -> tuple[str, str]:
     """Returns the role and the name of the command."""
     command = re.sub(r"(?<!\S)(--host|--ca|-h) \S+ ", "", " ".join(arguments))
     for role, pattern in COMMANDS.items():
         if found := re.match(rf"({pattern})(?!\S)", command):
-            return EXCEPTIONS.get((page, found[0]), role), found[0]
+            return role, found[0]
     return "application", command.partition(" ")[0]
 
 
@@ -108,7 +106,7 @@ def create_roles(tholos: str, socket_path: Path) -> None:
             subprocess.run([*cql, f"{create}; GRANT {grant} TO {role}"], check=True)
 
 
-def stand_in(page: str, directory: Path, program: str, arguments: list[str]) -> None:
+def stand_in(directory: Path, program: str, arguments: list[str]) -> None:
     """On every page, a cluster has a node on the default address, and its first command is `status --wait-up`."""
     if Path(program).name == "tholosd":
         options = dict(zip(arguments, arguments[1:], strict=False))
@@ -117,7 +115,7 @@ def stand_in(page: str, directory: Path, program: str, arguments: list[str]) -> 
         arguments = [*arguments, "--set", "authenticator=password", "--set", "authorizer=roles", "--set", "superuser=superuser"]
         os.environ["THOLOS_SUPERUSER_PASSWORD"] = PASSWORD
     else:
-        role, command = role_for(page, arguments)
+        role, command = role_for(arguments)
         record(directory, role, command)
         if "--wait-up" in arguments:
             create_roles(program, directory / "socket")
@@ -128,4 +126,4 @@ def stand_in(page: str, directory: Path, program: str, arguments: list[str]) -> 
 
 
 if __name__ == "__main__":
-    stand_in(sys.argv[1], Path(sys.argv[2]), sys.argv[3], sys.argv[4:])
+    stand_in(Path(sys.argv[1]), sys.argv[2], sys.argv[3:])

@@ -215,12 +215,9 @@ void Tasks(const GlobalOptions& global, const TasksOptions& options) {
   std::string builds;
   std::optional<uint64_t> first_epoch;
   std::string failure;
-  bool sees_ring = true;
   while (true) {
     const grpc::Status status = GetChange(connection, &change);
-    // Every role may wait for the indexes and views of its own tables.
-    sees_ring = options.id != 0 || status.error_code() != grpc::PERMISSION_DENIED;
-    if (!status.ok() && sees_ring) Fail(connection.Explain(status));
+    if (!status.ok()) Fail(connection.Explain(status));
     if (options.id != 0 && change.epoch() == 0)
       Fail("this node runs a release before 0.6, which keeps no ids");
     if (options.id == 0) builds = AskForIndexBuilds(connection);
@@ -230,12 +227,6 @@ void Tasks(const GlobalOptions& global, const TasksOptions& options) {
         options.id == 0 ? !change.what().empty() || !builds.empty() : change.id() == options.id;
     if (!options.wait || !runs) break;
     absl::SleepFor(absl::Milliseconds(200));
-  }
-  if (!sees_ring) {
-    std::cout << (builds.empty() ? "no index or view of your tables is being built\n" : builds);
-    std::cerr << "note: ring changes, jobs and other tables are hidden: that needs the role "
-                 "tholos_monitor\n";
-    return;
   }
   const std::string outcomes = OutcomesText(change, options.id);
   if (options.id == 0) {

@@ -15,11 +15,12 @@ using cql::auth::OfDuty;
 
 // These go by the types of the requests, without "Request".
 // GetActivity shows a role only its own tables. GetBackupJob takes a random id that the job's client has chosen.
-constexpr std::string_view kOfEveryRole = "GetSchema GetActivity GetBackupJob";
+// A role must be able to wait for its own ALTER KEYSPACE, and system_views.nodes shows every role the ring change too.
+constexpr std::string_view kOfEveryRole = "GetSchema GetActivity GetBackupJob GetRingChange";
 constexpr std::string_view kOfMonitors =
     "GetStatus GetRing ListSnapshots GetBackupStatus ListRepairNeeds GetRepairStatus "
     "GetMetadataLog "
-    "GetStopCheck GetUpgrade GetRingChange GetMetrics GetNode GetGossip GetReplicas GetTableStats "
+    "GetStopCheck GetUpgrade GetMetrics GetNode GetGossip GetReplicas GetTableStats "
     "GetSettings GetEncryption GetLogins";
 constexpr std::string_view kOfOperators =
     "Flush Compact Cleanup Snapshot RemoveSnapshot SnapshotCluster CancelBackupJobs RepairNeed "
