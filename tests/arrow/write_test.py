@@ -9,6 +9,7 @@ import duckdb
 import pandas as pd
 import polars as pl
 import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 import tholos
 
@@ -79,11 +80,74 @@ def refusals(db, data):
     return {number: error.message for number, _, error in raised.value.failures}
 
 
-def test_a_blank_string_is_null_except_in_a_column_of_text(db):
+def test_a_blank_string_is_refused_except_in_a_column_of_text(db):
     db.execute(TABLE)
-    db.write_arrow("t", pa.table({"k": [1, 2], **{name: ["", " "] for name in ("name", "n", "price", "at", "day", "id", "tags")}}))
-    assert sorted(db.execute(SELECT)) == [(1, "", *[None] * 7), (2, " ", *[None] * 7)]
-    assert db.arrow(SELECT).read_all().num_rows == 2
+    db.write_arrow("t", SOURCES["text"]())
+    for name in "n", "price", "at", "day", "id", "tags":
+        assert all("blank string" in why for why in refusals(db, pa.table({"k": [1, 1], name: ["", " "]})).values())
+    assert sorted(db.execute(SELECT)) == EXPECTED
+    db.write_arrow("t", pa.table({"k": [1, 2], "name": ["", " "]}))
+    assert sorted(db.execute("SELECT k, name FROM t")) == [(1, ""), (2, " ")]
+
+
+def test_an_error_says_what_became_of_the_failed_rows(db):
+    db.execute(TABLE)
+    with pytest.raises(tholos.FailedRowsError, match=r"\(nothing was sent for the failed rows; the others were written\)$"):
+        db.write_arrow("t", pa.table({"k": [1, 2], "n": [1, 2.5]}))
+    with pytest.raises(tholos.FailedRowsError, match=r"\(the failed rows had no effect\)$"):
+        db.write_arrow("t", pa.table({"k": [1], "day": ["2026-02-30"]}))
+    with pytest.raises(tholos.InvalidRequestError, match=r"\(nothing was sent\)$"):
+        db.execute("INSERT INTO t (k, n) VALUES (?, ?)", [1, "x"])
+
+
+def test_a_float_that_may_have_lost_digits_is_no_integer(db):
+    db.execute(TABLE)
+    assert list(refusals(db, pa.table({"k": [0, 1, 2], "n": [2.0**53 - 1, 2.0**53, -1.79e18]}))) == [1, 2]
+    assert list(refusals(db, pa.table({"k": [0, 1], "n": pa.array([2**24 - 1, 2**24], pa.float64()).cast(pa.float32())}))) == [1]
+
+
+def test_a_decimal_in_a_partition_key_keeps_its_scale_or_is_refused(db):
+    db.execute("CREATE TABLE t (k decimal PRIMARY KEY, n int)")
+    db.write_arrow("t", pd.DataFrame({"k": list(map(decimal.Decimal, ["2.5", "2.50", "3.175"])), "n": 1}))
+    for data in db.arrow("SELECT * FROM t").read_all(), db.arrow("SELECT * FROM t").read_pandas(), db.duckdb().sql("SELECT * FROM t").df():
+        with pytest.raises(TypeError, match="pyarrow.string"):
+            db.write_arrow("t", data)
+    db.write_arrow("t", db.arrow("SELECT * FROM t", types={"k": pa.string()}).read_pandas().assign(n=2))
+    assert sorted((str(k), n) for k, n in db.execute("SELECT * FROM t")) == [("2.5", 2), ("2.50", 2), ("3.175", 2)]
+
+
+def test_fields_go_by_their_names(db):
+    db.execute("CREATE TYPE site (zipCode text, since date)")
+    db.execute("CREATE TABLE t (k int PRIMARY KEY, m map<date, text>, s site, pair tuple<text, text>, nested list<frozen<list<int>>>)")
+    rows = [{"k": 1, "m": [{"Value": "a', '2026-01-03': 'b", "Key": "2026-01-02"}], "s": {"Since": "2026-01-02", "zipCode": "it's"},
+             "pair": {"f1": "b", "f0": "a"}, "nested": ["[1, 2]"]}]
+    for data in pa.Table.from_pylist(rows), pd.DataFrame(rows):
+        db.execute("TRUNCATE t")
+        db.write_arrow("t", data)
+        assert list(db.execute("SELECT m, s, pair, nested FROM t")) == [
+            ({NOON.date(): "a', '2026-01-03': 'b"}, ("it's", NOON.date()), ("a", "b"), [[1, 2]])]
+    assert list(refusals(db, pd.DataFrame([{"k": 1, "m": [{"Name": "2026-01-02", "Value": "a"}]}, {"k": 2, "nested": ["[1], [2]"]}]))) == [0, 1]
+    db.execute("UPDATE t SET s = ? WHERE k = 1", [{"zipCode": "5003"}])
+    assert db.execute("SELECT s FROM t").one()[0] == ("5003", None)
+
+
+def test_objects_of_polars_and_an_unnamed_index_of_pandas(db, tmp_path):
+    db.execute(TABLE)
+    db.write_arrow("t", pl.DataFrame({"k": [1], "id": [ID]}))
+    pd.DataFrame({"k": [7, 2, 3], "n": 5}, index=[0, 5, 6]).to_parquet(tmp_path / "t.parquet")
+    db.write_arrow("t", pq.read_table(tmp_path / "t.parquet"))
+    assert sorted(db.execute("SELECT k, id, n FROM t")) == [(1, ID, None), (2, None, 5), (3, None, 5), (7, None, 5)]
+
+
+def test_a_partition_with_only_static_values_is_written_back(db):
+    for table in "t", "back":
+        db.execute(f"CREATE TABLE {table} (p int, c int, s text STATIC, tags set<text>, PRIMARY KEY (p, c))")
+    db.execute("INSERT INTO t (p, s) VALUES (1, 'alone')")
+    db.execute("INSERT INTO t (p, c, s) VALUES (2, 0, 'with a row')")
+    db.write_arrow("back", db.arrow("SELECT * FROM t"))
+    db.write_arrow("back", pa.Table.from_pylist([{"p": 1, "c": None, "s": "alone", "tags": []}]))
+    assert list(db.execute("SELECT * FROM back")) == list(db.execute("SELECT * FROM t"))
+    assert list(refusals(db, pa.Table.from_pylist([{"p": 1, "c": None, "s": "x", "tags": ["a"]}]))) == [0]
 
 
 def test_a_number_is_no_date(db):

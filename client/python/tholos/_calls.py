@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Literal, Protocol, TypedDict
 
-from ._errors import TRANSIENT, Error, cause_of, error_of_answer
+from ._errors import TRANSIENT, Error, cause_of, error_of_answer, refusal
 from ._load import RETRIES_PER_REQUEST
 from ._nodes import RELOGIN_SECONDS, Node
 from ._prepared import READS, WRITES, Prepared, first_word
@@ -179,7 +179,9 @@ class Call:
             else:
                 self._process.budget.add(min(refusals, 1))
                 return page
-        raise Error(last.code, last.message, self._uncertain, last.detail) from None
+        final = Error(last.code, last.message, self._uncertain, last.detail)
+        final.was_sent = last.was_sent
+        raise final from None
 
     def _may_repeat_after(self, error: Error) -> bool:
         if not error.maybe_applied or self._reads:
@@ -267,7 +269,7 @@ class Call:
         message.calls.add(id=call_id, timeout_ms=int(seconds * 1000), **{field_name: request})
         encoded = message.SerializeToString()
         if len(encoded) > REQUEST_BYTES_MAX:
-            raise Error("INVALID_ARGUMENT", f"a request may have {REQUEST_BYTES_MAX} bytes", False, api.ErrorDetail())
+            raise refusal(f"a request may have {REQUEST_BYTES_MAX} bytes")
         session, waiter = self._process.nodes.session(node), self._waiting.waiter()
         session.submit(call_id, encoded, waiter.post)
         try:
@@ -332,7 +334,7 @@ class Call:
                 parts = prepared.markers.encode(values)
             except ValueError as error:
                 if text in fresh:
-                    raise Error("INVALID_ARGUMENT", str(error), False, api.ErrorDetail()) from None
+                    raise refusal(str(error)) from None
                 return await self._bind(self._pick())  # The table may have changed.
             message.prepared_id, message.parameters_id, message.raw_values = prepared.id, prepared.parameters_id, b"".join(parts)
             if message is self._parts[0][2]:

@@ -21,6 +21,8 @@ class Error(Exception):
     Like OSError, the constructor returns the subclass that fits its arguments.
     """
 
+    was_sent = True  # unless the client itself has refused the request
+
     def __new__(cls, code: str = "", message: str = "", maybe_applied: bool = False, detail: Any = None, *_: Any, **__: Any) -> Error:
         return super().__new__(class_of(code, detail) if cls is Error else cls)
 
@@ -29,7 +31,8 @@ class Error(Exception):
         self.code, self.message, self.maybe_applied, self.detail = code, message, maybe_applied, detail
 
     def __str__(self) -> str:
-        return f"{self.code}: {self.message}" + (" (the request may have been applied)" if self.maybe_applied else "")
+        outcome = " (the request may have been applied)" if self.maybe_applied else "" if self.was_sent else " (nothing was sent)"
+        return f"{self.code}: {self.message}{outcome}"
 
 
 class UnavailableError(Error):
@@ -91,6 +94,13 @@ class FailedRowsError(Error):
     failures: list[FailedRow]
     tried: int
 
+    def __str__(self) -> str:
+        errors = [each.error for each in self.failures]
+        unknown = sum(each.maybe_applied for each in errors)
+        outcome = (f"{unknown} of the failed rows may have been applied" if unknown else
+                   "the failed rows had no effect" if any(each.was_sent for each in errors) else "nothing was sent for the failed rows")
+        return f"{self.code}: {self.message} ({outcome}{'; the others were written' * (len(errors) < self.tried)})"
+
 
 CLASSES: dict[str, type[Error]] = {
     "UNAVAILABLE": UnavailableError, "DEADLINE_EXCEEDED": RequestTimeoutError, "ABORTED": ReplicaFailureError,
@@ -104,6 +114,13 @@ def class_of(code: str, detail: api.ErrorDetail | None) -> type[Error]:
     if detail is not None and detail.kind == api.ErrorDetail.SYNTAX:
         return CqlSyntaxError
     return CLASSES.get(code, Error)
+
+
+def refusal(message: str) -> Error:
+    """The client's own, of a request that it has not sent."""
+    error = Error("INVALID_ARGUMENT", message, False, api.ErrorDetail())
+    error.was_sent = False
+    return error
 
 
 def error_of_answer(error: api.Error) -> Error:

@@ -22,7 +22,7 @@ IMMUTABLE = frozenset({type(None), bool, int, float, str, bytes, dt.date, dt.dat
 
 def snapshot(value: Any) -> Any:
     """A generator may reuse its list or its buffers, and a row is encoded only when its turn has come."""
-    if type(value) in IMMUTABLE:
+    if type(value) in IMMUTABLE or isinstance(value, str):
         return value
     if type(value) in (list, tuple):
         return type(value)(map(snapshot, value))

@@ -10,7 +10,7 @@ import ipaddress
 import operator
 import struct
 import uuid
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any, ClassVar, NamedTuple, TypeVar
 
@@ -139,6 +139,12 @@ def checked(value: Any, *types: type) -> Any:
     return value
 
 
+def name_for(name: Any, known: Collection[str]) -> str | None:
+    """A name matches as it is, or else without its case and the spaces around it."""
+    matches = [name] if name in known else [each for each in known if each.casefold() == str(name).strip().casefold()]
+    return matches[0] if len(matches) == 1 else None
+
+
 def elements_of(value: Any, count: int | None = None) -> list[Any]:
     if isinstance(value, str | bytes | Mapping | Iterator):  # A value may be encoded twice.
         raise TypeError(f"expected a collection, not {type(value).__name__}")
@@ -192,7 +198,9 @@ def encode_date(value: dt.date | int) -> bytes:
 def encode_time(value: dt.time | int) -> bytes:
     if isinstance(value, int):
         return LONG.pack(value)
-    seconds = (checked(value, dt.time).hour * 60 + value.minute) * 60 + value.second
+    if checked(value, dt.time).utcoffset():
+        raise ValueError("a time cannot hold a time zone")
+    seconds = (value.hour * 60 + value.minute) * 60 + value.second
     return LONG.pack(seconds * 10**9 + value.microsecond * 1000 + getattr(value, "nanosecond", 0))
 
 
@@ -218,7 +226,7 @@ def read_vint(data: bytes, at: int) -> tuple[int, int]:
 
 def encode_duration(value: Duration | dt.timedelta) -> bytes:
     if isinstance(value, dt.timedelta):
-        value = Duration(nanoseconds=value // dt.timedelta(microseconds=1) * 1000)
+        value = Duration(nanoseconds=value // dt.timedelta(microseconds=1) * 1000 + getattr(value, "nanoseconds", 0))
     return b"".join(vint(2 * part if part >= 0 else -2 * part - 1) for part in checked(value, Duration))
 
 
@@ -284,9 +292,12 @@ def fields_codec(codecs: list[Codec], names: tuple[str, ...]) -> Codec:
     def encode(value: Any) -> bytes:
         fields = (dict(value) if isinstance(value, Mapping | Row) else fields_by_name(value, names)) if names else None
         if fields is not None:
-            value = [fields.pop(name, None) for name in names]
-            if fields:
-                raise ValueError(f"the type has no field {next(iter(fields))}")
+            matched = {name_for(name, names): each for name, each in fields.items()}
+            if None in matched:
+                raise ValueError(f"the type has no field {next(name for name in fields if name_for(name, names) is None)}")
+            if len(matched) < len(fields):
+                raise ValueError(f"two of {list(fields)} name the same field")
+            value = list(map(matched.get, names))
         elif dataclasses.is_dataclass(value):
             value = [getattr(value, field.name) for field in dataclasses.fields(value)]
         return b"".join(map(framed, codecs, elements_of(value, len(codecs))))

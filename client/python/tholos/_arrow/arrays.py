@@ -11,8 +11,8 @@ from .._values import LIST, MAP, SET, VECTOR
 from ..v1 import tholos_pb2 as api
 
 # The keys are those of Type.id in tholos.proto.
-DECIMAL, TIMESTAMP, VARINT, DATE, TIME, DURATION, TUPLE = 0x06, 0x0B, 0x0E, 0x11, 0x12, 0x15, 0x31
-TEXTS, UUIDS, INTEGERS = (0x01, 0x0D), (0x0C, 0x0F), (0x02, 0x05, 0x09, VARINT, 0x13, 0x14)
+BIGINT, BLOB, DECIMAL, TIMESTAMP, VARINT, DATE, TIME, DURATION, TUPLE = 0x02, 0x03, 0x06, 0x0B, 0x0E, 0x11, 0x12, 0x15, 0x31
+TEXTS, UUIDS, FLOATS, INTEGERS = (0x01, 0x0D), (0x0C, 0x0F), (0x07, 0x08), (0x02, 0x05, 0x09, VARINT, 0x13, 0x14)
 ARROW_TYPES = {
     0x01: pa.string(), 0x02: pa.int64(), 0x03: pa.binary(), 0x04: pa.bool_(), 0x05: pa.int64(), DECIMAL: pa.decimal128(38, 9),
     0x07: pa.float64(), 0x08: pa.float32(), 0x09: pa.int32(), TIMESTAMP: pa.timestamp("ms", "UTC"), 0x0C: pa.uuid(), 0x0D: pa.string(),
@@ -37,8 +37,8 @@ def arrow_type(of: api.Type, decimal: pa.DataType | None = None) -> pa.DataType:
     return pa.struct(list(zip(of.field_names or [f"f{i}" for i in range(len(parts))], parts, strict=True)))
 
 
-def has_decimals(of: api.Type) -> bool:
-    return of.id in (DECIMAL, VARINT) or any(map(has_decimals, of.arguments))
+def has_type(of: api.Type, *ids: int) -> bool:
+    return of.id in ids or any(has_type(part, *ids) for part in of.arguments)
 
 
 def schema_and_choices(columns: Sequence[api.Column], types: Mapping[str, pa.DataType]) -> tuple[pa.Schema, list[api.ArrowChoice]]:
@@ -52,7 +52,7 @@ def schema_and_choices(columns: Sequence[api.Column], types: Mapping[str, pa.Dat
         elif isinstance(chosen, pa.DataType) and chosen == pa.string():
             fields.append((column.name, chosen))
             choices[column.name] = api.ArrowChoice(column=column.name)
-        elif isinstance(chosen, pa.Decimal128Type) and 0 <= chosen.scale <= chosen.precision and has_decimals(of):
+        elif isinstance(chosen, pa.Decimal128Type) and 0 <= chosen.scale <= chosen.precision and has_type(of, DECIMAL, VARINT):
             fields.append((column.name, arrow_type(of, chosen)))
             choices[column.name] = api.ArrowChoice(column=column.name, precision=chosen.precision, scale=chosen.scale)
         else:

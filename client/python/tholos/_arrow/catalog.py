@@ -24,6 +24,7 @@ class Table(NamedTuple):
     columns: dict[str, api.Column]
     partition_key: list[str]
     clustering_key: list[str]
+    statics: list[str]
 
 
 def schema_rows(shared: Shared, select: str, values: list[str], options: Options) -> list[Any]:
@@ -38,8 +39,8 @@ def describe(shared: Shared, name: str, options: Options) -> Table:
     keyspace, table = columns[0].keyspace, columns[0].table
     rows = schema_rows(shared, "SELECT position, kind, column_name FROM system_schema.columns WHERE keyspace_name = ? AND table_name = ?",
                        [keyspace, table], options)
-    keys = [[row.column_name for row in sorted(rows) if row.kind == kind] for kind in ("partition_key", "clustering")]
-    return Table(f"{quoted(keyspace)}.{quoted(table)}", {column.name: column for column in columns}, keys[0], keys[1])
+    keys = [[row.column_name for row in sorted(rows) if row.kind == kind] for kind in ("partition_key", "clustering", "static")]
+    return Table(f"{quoted(keyspace)}.{quoted(table)}", {column.name: column for column in columns}, keys[0], keys[1], keys[2])
 
 
 def compared_by_index(shared: Shared, table: Table, options: Options) -> set[str]:

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from decimal import Decimal
 from typing import Any
 
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from .._values import LIST, MAP, SET, USER_TYPE, VECTOR, Duration
+from .._values import LIST, MAP, SET, USER_TYPE, VECTOR, Duration, name_for
 from ..v1 import tholos_pb2 as api
-from .arrays import DATE, DECIMAL, DURATION, INTEGERS, TEXTS, TIME, TIMESTAMP, TUPLE, UUIDS
+from .arrays import BIGINT, DATE, DECIMAL, DURATION, INTEGERS, TEXTS, TIME, TIMESTAMP, TUPLE, UUIDS, has_type
+from .literals import Text, composed
 
 NANOSECONDS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "day": 86_400 * 10**9}
 LISTS = (pa.MapType, pa.ListType, pa.LargeListType, pa.FixedSizeListType, pa.ListViewType, pa.LargeListViewType)
+MANTISSA_BITS = {16: 11, 32: 24, 64: 53}
 NUMBER, BELOW_A_MILLISECOND = re.compile(r"\s*[-+]?\d+\s*"), re.compile(r":\d+[.,]\d{3}0*[1-9]")
 
 
@@ -32,22 +34,24 @@ def each_value(values: list[Any], convert: Callable[[Any], Any]) -> list[Any]:
     return [None if value is None else convert(value) for value in values]
 
 
-def composed(parts: list[Any] | tuple[Any, ...], make: Callable[[Any], Any]) -> Any:
-    return next((part for part in parts if isinstance(part, ValueError)), None) or make(parts)
+def whole(number: float | Decimal, given: pa.DataType) -> int | ValueError:
+    if not (number.is_integer() if isinstance(number, float) else number == number.to_integral_value()):
+        return ValueError(f"{number} is not a whole number")
+    if isinstance(number, float) and abs(number) >= 2 ** (bits := MANTISSA_BITS[given.bit_width]):
+        return ValueError(f"{number} is a float beyond 2^{bits}, which may have lost digits: keep such numbers as integers, "
+                          "in pandas with types_mapper=pandas.ArrowDtype")
+    return int(number)
 
 
-def whole(number: float | Decimal) -> int | ValueError:
-    is_whole = number.is_integer() if isinstance(number, float) else number == number.to_integral_value()
-    return int(number) if is_whole else ValueError(f"{number} is not a whole number")
-
-
-def literal(text: str, of: api.Type) -> str | ValueError | None:
+def literal(text: str, of: api.Type) -> Text | ValueError:
     """CQL would take a blank as the empty value, and 20260102 as a day six million years ago."""
+    if not text.strip():
+        return ValueError("a blank string is no value of this type: make it null first")
     if of.id in (DATE, TIME, TIMESTAMP) and NUMBER.fullmatch(text):
         return ValueError(f"the number {text.strip()[:30]} has no unit: convert it to a date or time first")
-    if of.id == TIMESTAMP and BELOW_A_MILLISECOND.search(text):
+    if has_type(of, TIMESTAMP) and BELOW_A_MILLISECOND.search(text):
         return ValueError("the value has digits below a millisecond: round it first")
-    return text if text.strip() else None
+    return Text(text)
 
 
 def temporal_values(array: pa.Array, of: api.Type) -> list[Any]:
@@ -66,36 +70,66 @@ def temporal_values(array: pa.Array, of: api.Type) -> list[Any]:
     return each_value(counts, lambda count: ValueError(f"the value has {why}: round it first") if count * unit % step else count * unit // step)
 
 
+def duration_of(parts: dict[str, Any]) -> Duration | ValueError:
+    if not parts.keys() <= set(Duration._fields):
+        return ValueError(f"a duration has the fields {Duration._fields}")
+    return next((part for part in parts.values() if isinstance(part, ValueError)), None) or Duration(**{name: part or 0 for name, part in parts.items()})
+
+
+def entry_type(of: api.Type) -> api.Type:
+    return api.Type(id=USER_TYPE, arguments=of.arguments, field_names=["key", "value"])
+
+
+def places_of_fields(names: Sequence[str], of: api.Type) -> list[int | None]:
+    """Returns the index in `names` for each field of the type. The fields of a tuple go by their order, unless they are named as in a scan."""
+    fields = list(of.field_names) or [f"f{at}" for at in range(len(of.arguments))]
+    places = {name_for(name, fields): at for at, name in enumerate(names)}
+    if None not in places and len(places) == len(names):
+        return list(map(places.get, fields))
+    if of.id == TUPLE and len(names) == len(fields):
+        return list(range(len(names)))
+    raise TypeError
+
+
+def fields_of(array: pa.Array, of: api.Type, places: Sequence[int | None]) -> list[tuple[Any, ...]]:
+    children = array.flatten()
+    columns = [[None] * len(array) if at is None else values_of(children[at], part) for at, part in zip(places, of.arguments, strict=True)]
+    return list(zip(*columns, strict=True))
+
+
 def list_values(array: pa.Array, of: api.Type) -> list[Any]:
-    if pa.types.is_map(array.type):
+    is_map = pa.types.is_map(array.type)
+    if is_map:
         array = array.cast(pa.list_(array.type.field(0)))
     elements = array.flatten()
-    if of.id == MAP and pa.types.is_struct(elements.type) and elements.type.num_fields == 2:
-        parts = iter(values_of(elements, api.Type(id=TUPLE, arguments=of.arguments)))
+    parts: Iterator[Any]
+    if of.id == MAP and pa.types.is_struct(elements.type):
+        places = [0, 1] if is_map else places_of_fields([field.name for field in elements.type], entry_type(of))
+        parts = itertools.chain.from_iterable(fields_of(elements, of, places))
     elif of.id in (LIST, SET, VECTOR):
         parts = iter(values_of(elements, of.arguments[0]))
     elif len(elements) == 0 and of.id == MAP:
         parts = iter(())
     else:
         raise TypeError
-    return each_value(pc.list_value_length(array).to_pylist(), lambda length: composed(list(itertools.islice(parts, length)), list))
+    return each_value(pc.list_value_length(array).to_pylist(), lambda length: composed(list(itertools.islice(parts, length * len(of.arguments))), of))
 
 
 def struct_values(array: pa.Array, of: api.Type) -> list[Any]:
     names = [field.name for field in array.type]
-    make: Callable[[Any], Any]
-    if of.id == DURATION and set(names) <= set(Duration._fields):
-        types, make = [api.Type(id=0x02)] * len(names), lambda parts: Duration(**{name: part or 0 for name, part in zip(names, parts, strict=True)})
-    elif of.id == USER_TYPE and set(names) <= set(of.field_names):
-        types, make = [of.arguments[list(of.field_names).index(name)] for name in names], lambda parts: dict(zip(names, parts, strict=True))
-    elif of.id == MAP:  # pyarrow makes this of a data frame's dicts.
-        types, make = [of.arguments[1]] * len(names), lambda parts: [pair for pair in zip(names, parts, strict=True) if pair[1] is not None]
-    elif of.id == TUPLE and len(names) == len(of.arguments):
-        types, make = list(of.arguments), tuple
+    if of.id in (USER_TYPE, TUPLE):
+        values = [composed(row, of) for row in fields_of(array, of, places_of_fields(names, of))]
+    elif of.id == MAP or (of.id == DURATION and set(names) <= set(Duration._fields)):
+        part = of.arguments[1] if of.id == MAP else api.Type(id=BIGINT)
+        rows = zip(*(values_of(child, part) for child in array.flatten()), strict=True) if names else [()] * len(array)
+        if of.id == DURATION:
+            values = [duration_of(dict(zip(names, row, strict=True))) for row in rows]
+        else:  # pyarrow makes a struct of dicts.
+            keys = values_of(pa.array(names, pa.string()), of.arguments[0])
+            values = [composed([each for pair in zip(keys, row, strict=True) if pair[1] is not None for each in pair], of) for row in rows]
     else:
         raise TypeError
-    rows = zip(*map(values_of, array.flatten(), types), strict=True) if names else [()] * len(array)
-    return [composed(row, make) if is_valid else None for row, is_valid in zip(rows, array.is_valid().to_pylist(), strict=True)]
+    return [value if is_valid else None for value, is_valid in zip(values, array.is_valid().to_pylist(), strict=True)]
 
 
 def values_of(array: pa.Array, of: api.Type) -> list[Any]:
@@ -124,7 +158,7 @@ def values_of(array: pa.Array, of: api.Type) -> list[Any]:
         return each_value(array.cast(pa.string()).to_pylist(), Decimal)  # 0.1 means 0.1, and not its binary neighbour.
     values: list[Any] = array.to_pylist()
     if of.id in INTEGERS and (kinds.is_floating(array.type) or kinds.is_decimal(array.type)):
-        return each_value(values, whole)
+        return each_value(values, lambda number: whole(number, array.type))
     if of.id in UUIDS:
         return each_value(values, lambda value: value.hex() if isinstance(value, bytes) else value)
     return values
