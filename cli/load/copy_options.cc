@@ -230,6 +230,7 @@ OptionSetters OptionsOf(ExportOptions* options) {
       {"HEADER", [=](auto& v) { return SetBool(v, &options->header); }},
       {"ENCODING", [=](auto& v) { return SetText(v, &options->encoding); }},
       {"MAXROWS", [=](auto& v) { return SetCount(v, &options->max_rows); }},
+      {"TTLS", [=](auto& v) { return SetBool(v, &options->ttls); }},
       {"PAGESIZE",
        [=](auto& v) { return SetNumber<uint32_t>(v, 1, 100'000, &options->page_rows); }},
       {"INFLIGHT", [=](auto& v) { return SetNumber<int>(v, 1, 256, &options->ranges_at_once); }},
@@ -253,7 +254,8 @@ OptionSetters OptionsOf(ExportOptions* options) {
 
 OptionSetters OptionsOf(LoadOptions* options) {
   OptionSetters known = {
-      {"CLEAREMPTY", [=](auto& v) { return SetBool(v, &options->clears_empty); }},
+      {"CLEAREMPTY", [=](auto& v) { return SetBool(v, &options->clears_empty.emplace()); }},
+      {"CUTTIMESTAMPS", [=](auto& v) { return SetBool(v, &options->values.cuts_timestamps); }},
       // What is given is not looked for.
       {"DELIMITER",
        [=](auto& v) {
@@ -340,6 +342,7 @@ absl::StatusOr<ExportOptions> ExportOptionsOf(const CopyCommand& command, std::s
   LoadOptions other;
   THOLOS_RETURN_IF_ERROR(Apply(command, OptionsOf(&options), OptionsOf(&other), notes));
   THOLOS_RETURN_IF_ERROR(CheckFormat(options.format, options.values.numbers));
+  options.header |= options.ttls;  // Only their names tell these fields from the columns.
   return options;
 }
 

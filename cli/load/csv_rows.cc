@@ -47,6 +47,7 @@ class CsvRows final : public RowSource {
     std::cerr << look_.notes << NoteOnBlobs(options_.values, survey.values);
     formats_ = std::move(survey.values);
     for (ValueFormat& format : formats_) format.null = look_.format.null;
+    FitToColumns(look_.columns, table, notes_.guesses(), &formats_);
     UseEscapes(survey);
     awaits_backslash_ =
         !input_->is_seekable() && input_->sample_lines().find('\\') == std::string_view::npos;

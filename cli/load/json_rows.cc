@@ -10,7 +10,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "cli/load/reading_notes.h"
 #include "cli/load/row_source.h"
 #include "cli/load/value_survey.h"
 #include "cql/json/json.h"
@@ -76,6 +78,7 @@ class JsonRows final : public RowSource {
     THOLOS_RETURN_IF_ERROR(input_->Survey(
         [this](std::istream& in, const std::string& encoding) { return Survey(in, encoding); }));
     std::cerr << NoteOnBlobs(options_.values, formats_);
+    FitToColumns(look_.columns, table, notes_.guesses(), &formats_);
     input_->reader().set_format(lines_);
     return absl::OkStatus();
   }
@@ -94,6 +97,7 @@ class JsonRows final : public RowSource {
     if (!wrong.empty()) return absl::InvalidArgumentError(wrong);
     THOLOS_ASSIGN_OR_RETURN(const cql::JsonObject object, ParseObject(reader().raw()));
     std::vector<data::Value> values(types_.size());
+    missing_.assign(types_.size(), true);
     for (const auto& [name, json] : object) {
       const std::optional<size_t> index = FindColumn(name);
       if (!index.has_value() && IsSkipped(name)) continue;
@@ -103,13 +107,18 @@ class JsonRows final : public RowSource {
       }
       absl::StatusOr<data::Value> value = ValueOf(*index, json);
       if (!value.ok()) {
+        notes_.Discard();
         return absl::InvalidArgumentError(
             absl::StrCat("column ", look_.columns[*index], ": ", value.status().message()));
       }
+      if (notes_.has_new()) notes_.Print(reader().line(), look_.columns[*index], FieldText(json));
       values[*index] = *std::move(value);
+      missing_[*index] = false;
     }
     return values;
   }
+
+  bool IsMissing(size_t field) const override { return missing_[field]; }
 
  private:
   // Outside floating-point columns, NaN probably stands for a missing value, and must not become a text.
@@ -183,7 +192,12 @@ class JsonRows final : public RowSource {
           }))
         return absl::StrCat("the object lacks the key column ", key);
     }
-    return "SKIPCOLS leaves it out";
+    // A later SKIPCOLS replaces an earlier one.
+    std::vector<std::string> skipped = options_.skip_columns;
+    for (const auto& [name, json] : object)
+      if (!FindColumn(name).has_value() && !IsSkipped(name)) skipped.push_back(name);
+    return absl::StrCat("SKIPCOLS = ", data::QuoteString(absl::StrJoin(skipped, ", ")),
+                        " leaves it out");
   }
 
   bool IsSkipped(const std::string& name) const {
@@ -213,7 +227,10 @@ class JsonRows final : public RowSource {
     // JSON's own numbers and booleans do not depend on the options.
     const ValueFormat plain{.datetime = formats_[index].datetime,
                             .numbers = {.given = true},
-                            .blobs = formats_[index].blobs};
+                            .blobs = formats_[index].blobs,
+                            .cuts_timestamps = formats_[index].cuts_timestamps,
+                            .is_key = formats_[index].is_key,
+                            .notes = formats_[index].notes};
     THOLOS_ASSIGN_OR_RETURN(
         std::string bytes,
         ValueFromText(types_[index], FieldText(json), text != nullptr ? formats_[index] : plain));
@@ -227,6 +244,8 @@ class JsonRows final : public RowSource {
   std::vector<data::DataType> types_;
   std::vector<ValueFormat> formats_;
   std::vector<CsvField> record_;
+  mutable std::vector<bool> missing_;  // by field
+  mutable ReadingNotes notes_;
 };
 
 }  // namespace

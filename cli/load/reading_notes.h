@@ -22,6 +22,7 @@ class ReadingNotes {
   void AddField(const CsvField& field, const data::DataType& type, const CsvFormat& format,
                 bool guesses_escape);
   void AddTimestamp(std::string_view text, const ValueFormat& format);
+  bool has_new() const { return printed_ < guesses_.size(); }
   // Prints the guesses that were added since the last call, with the field that has caused them.
   void Print(uint64_t line, std::string_view column, std::string_view text);
   // Forgets them instead, because the field is refused.

@@ -37,6 +37,7 @@ struct LoadRow {
   uint64_t statics = 0;
   std::string partition = {};
   bool only_statics = false;  // It has no clustering key, and needs a statement of its own.
+  bool has_nulls = false;     // Some of its values delete what the row has (new_rows.h).
 };
 
 // Computes the token and the key of a row from its values.

@@ -1,9 +1,11 @@
 #include "cli/load/row_exporter.h"
 
 #include <algorithm>
+#include <atomic>
 #include <iostream>
 #include <limits>
 #include <memory>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -17,6 +19,7 @@
 #include "cli/session_client.h"
 #include "client/column_type.h"
 #include "data/key.h"
+#include "data/types/elements.h"
 
 namespace tholos::cli {
 namespace {
@@ -61,6 +64,12 @@ class Exporter {
     out_->flush();
     if (error_.ok() && !*out_) error_ = absl::DataLossError("the output cannot be written");
     THOLOS_RETURN_IF_ERROR(error_);
+    if (lost_ttls_)
+      std::cerr << (options_.ttls
+                        ? "note: the elements of a value differ in their TTLs, and the longest "
+                          "was exported\n"
+                        : "note: some values have a TTL, which this export lacks, so they would "
+                          "not expire after a load. WITH TTLS = TRUE exports the TTLs\n");
     return ExportReport{rows_, absl::ToDoubleSeconds(absl::Now() - started),
                         options_.interrupted()};
   }
@@ -89,7 +98,8 @@ class Exporter {
     return response;
   }
 
-  absl::StatusOr<std::vector<std::string>> PartitionKey() {
+  // `keys` gets all columns of the primary key. All names are quoted.
+  absl::StatusOr<std::vector<std::string>> PartitionKey(std::set<std::string>* keys) {
     grpc::ClientContext context;
     connection_.SetDeadline(&context);
     pb::GetSchemaResponse schema;
@@ -104,6 +114,8 @@ class Exporter {
         }
         for (const auto& column : table.columns()) {
           if (column.kind() == "partition_key") columns.push_back(QuoteName(column.name()));
+          if (column.kind() == "partition_key" || column.kind() == "clustering")
+            keys->insert(QuoteName(column.name()));
         }
       }
     }
@@ -113,14 +125,25 @@ class Exporter {
   }
 
   absl::Status Prepare() {
-    THOLOS_ASSIGN_OR_RETURN(const std::vector<std::string> key, PartitionKey());
+    std::set<std::string> keys;
+    THOLOS_ASSIGN_OR_RETURN(const std::vector<std::string> key, PartitionKey(&keys));
     std::vector<std::string> selected;
     for (const std::string& column : options_.columns) selected.push_back(QuoteName(column));
-    if (selected.empty()) {
-      // With its columns named, the statement keeps them if the table gains one.
-      THOLOS_ASSIGN_OR_RETURN(const pb::PrepareResponse all,
-                              PrepareText("SELECT * FROM " + QualifiedTable()));
-      for (const auto& column : all.result_columns()) selected.push_back(QuoteName(column.name()));
+    // With its columns named, the statement keeps them if the table gains one.
+    THOLOS_ASSIGN_OR_RETURN(
+        const pb::PrepareResponse all,
+        PrepareText(absl::StrCat("SELECT ", selected.empty() ? "*" : absl::StrJoin(selected, ", "),
+                                 " FROM ", QualifiedTable())));
+    selected.clear();
+    for (const auto& column : all.result_columns()) {
+      names_.push_back(column.name());
+      selected.push_back(QuoteName(column.name()));
+    }
+    value_count_ = selected.size();
+    for (const auto& column : all.result_columns()) {
+      if (keys.contains(QuoteName(column.name())) || column.type_name() == "counter") continue;
+      if (options_.ttls) names_.push_back(absl::StrCat("ttl(", column.name(), ")"));
+      selected.push_back(absl::StrCat("ttl(", QuoteName(column.name()), ")"));
     }
     const std::string token = absl::StrCat("token(", absl::StrJoin(key, ", "), ")");
     THOLOS_ASSIGN_OR_RETURN(
@@ -139,9 +162,8 @@ class Exporter {
     if (!options_.header) return absl::OkStatus();
     std::string line;
     bool first = true;
-    for (const auto& column : prepared_.result_columns()) {
-      AppendCsvField(options_.format, column.name(), false, std::exchange(first, false), &line);
-    }
+    for (const std::string& name : names_)
+      AppendCsvField(options_.format, name, false, std::exchange(first, false), &line);
     return sink_->Write(line + "\n");
   }
 
@@ -221,7 +243,21 @@ class Exporter {
     ++done_;
   }
 
-  absl::StatusOr<std::vector<std::string>> Lines(const pb::RowsPage& page) const {
+  // A value that is not frozen has a TTL for each element. The longest stands for all, and 0 means none.
+  int32_t TtlOf(const data::DataType& type, std::string_view bytes) {
+    std::set<int32_t> ttls;
+    if (type.is_simple()) {
+      ttls.insert(data::DecodeInt(bytes));
+    } else {
+      for (data::ElementReader in(type, bytes); in.Next();)
+        ttls.insert(in.part().has_value() ? data::DecodeInt(*in.part()) : 0);
+    }
+    const int32_t longest = ttls.empty() ? 0 : *ttls.rbegin();
+    if (options_.ttls ? ttls.size() > 1 : longest > 0) lost_ttls_ = true;
+    return ttls.contains(0) ? 0 : longest;
+  }
+
+  absl::StatusOr<std::vector<std::string>> Lines(const pb::RowsPage& page) {
     std::vector<std::string> lines(page.row_count());
     base::Reader reader(page.raw_rows());
     for (std::string& line : lines) {
@@ -230,11 +266,17 @@ class Exporter {
         if (!reader.ok()) return reader.status("rows");
         const auto length = static_cast<int32_t>(base::LoadBigEndian32(length_bytes.data()));
         if (length < 0) {
-          AppendCsvNull(options_.format, i == 0, &line);
+          if (i < names_.size()) AppendCsvNull(options_.format, i == 0, &line);
           continue;
         }
         const std::string_view bytes = reader.Raw(static_cast<size_t>(length));
         if (!reader.ok()) return reader.status("rows");
+        if (i >= value_count_) {
+          const int32_t ttl = TtlOf(types_[i], bytes);
+          if (options_.ttls)
+            AppendCsvField(options_.format, absl::StrCat(ttl), false, false, &line);
+          continue;
+        }
         THOLOS_RETURN_IF_ERROR(types_[i].Validate(bytes));
         AppendCsvField(options_.format, ValueToText(types_[i], bytes, options_.values), false,
                        i == 0, &line);
@@ -267,7 +309,10 @@ class Exporter {
   std::ostream* out_;  // behind the mutex while ranges are read
   const ExportOptions& options_;
   pb::PrepareResponse prepared_;
-  std::vector<data::DataType> types_;
+  std::vector<data::DataType> types_;  // of the values, and then of their TTLs
+  size_t value_count_ = 0;
+  std::vector<std::string> names_;  // of the fields
+  std::atomic<bool> lost_ttls_ = false;
   std::vector<std::pair<int64_t, int64_t>> ranges_;
   SessionClient* session_ = nullptr;
   absl::Mutex mutex_;

@@ -2,7 +2,7 @@
 //
 // The tokens are cut into ranges; several are read at a time, each page by page, and a page's rows
 // are written together. So rows of a partition stay together and in order; partitions come in no
-// order.
+// order. The TTLs are read in any case, so that standard error can tell if the output lacks any.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,7 @@ struct ExportOptions {
   std::vector<std::string> columns;  // none: all, as SELECT * gives them
   CsvFormat format;
   bool header = false;
+  bool ttls = false;  // adds the fields that cell_times.h reads
   ValueFormat values;
   std::string encoding;  // text_source.h; empty: UTF-8
   std::string consistency = "QUORUM";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
+#include <iterator>
 #include <memory>
 #include <random>
 #include <set>
@@ -16,6 +17,7 @@
 #include "cli/load/cell_times.h"
 #include "cli/load/counter_ids.h"
 #include "cli/load/load_progress.h"
+#include "cli/load/new_rows.h"
 #include "cli/load/row_sender.h"
 #include "cli/load/row_source.h"
 #include "cli/load/row_windows.h"
@@ -54,7 +56,7 @@ class Loader {
     THOLOS_ASSIGN_OR_RETURN(rows_, std::move(opened));
     bad_.set_format(rows_->look().format);
     THOLOS_RETURN_IF_ERROR(Prepare(table));
-    row_keys_ = KeysOfRows(table);
+    row_keys_ = KeysOfRows();
     progress_.layout = Layout();
     LoadProgress before;
     if (!options_.progress_file.empty()) {
@@ -67,6 +69,7 @@ class Loader {
     }
     if (before.IsOf(progress_)) {
       if (before.complete && options_.once) {
+        if (options_.may_be_empty) THOLOS_RETURN_IF_ERROR(RecallAllStaticCounts());
         return LoadReport{.resumed_after = before.records, .loaded_before = true};
       }
       if (!before.complete) progress_.records = before.records;
@@ -89,6 +92,21 @@ class Loader {
   }
 
  private:
+  // A field of the kind kOther has a write time or a TTL.
+  enum Kind : uint8_t { kPartitionKey, kClustering, kStatic, kRegular, kOther };
+
+  Kind KindOf(const std::string& column) const {
+    const auto found =
+        std::ranges::find(kinds_, column, &std::pair<std::string, std::string>::first);
+    if (found == kinds_.end()) return kOther;
+    if (found->second == "partition_key") return kPartitionKey;
+    if (found->second == "clustering") return kClustering;
+    return found->second == "static" ? kStatic : kRegular;
+  }
+  Kind KindOfField(size_t field) const {
+    return field < field_kinds_.size() ? field_kinds_[field] : kOther;
+  }
+
   std::string QualifiedTable() const {
     return absl::StrCat(QuoteName(options_.table.keyspace), ".", QuoteName(options_.table.table));
   }
@@ -158,19 +176,15 @@ class Loader {
   }
 
   absl::Status Prepare(const std::vector<ColumnOfTable>& table) {
-    std::vector<std::string> names;
-    for (const std::string& column : rows_->look().columns) {
-      if (column.empty()) continue;
-      columns_.push_back(column);
-      names.push_back(QuoteName(column));
-    }
-    for (const std::string& column : columns_)
-      is_key_.push_back(std::ranges::count(keys_, column) > 0);
+    std::ranges::copy_if(rows_->look().columns, std::back_inserter(columns_),
+                         [](const std::string& column) { return !column.empty(); });
+    types_ = TypesOfColumns(columns_, table);
+    for (const std::string& column : columns_) field_kinds_.push_back(KindOf(column));
     if (counters_.empty()) KeepTimes(table);
-    query_ = times_.has_value()  ? times_->Statement(QualifiedTable(), &markers_)
-             : counters_.empty() ? InsertOf(names)
-                                 : IncrementOf(names);
-    if (counters_.empty()) PrepareStatics();
+    // Counters have no row marker, so a row without counters of its own is nothing to write.
+    const bool lacks_rows = !counters_.empty() && std::ranges::count(field_kinds_, kRegular) == 0;
+    query_ = StatementOf(/*only_statics=*/lacks_rows, &markers_);
+    statics_query_ = StatementOf(/*only_statics=*/true, &statics_markers_);
     auto prepared = PrepareText(query_);
     std::vector<std::string> unknown;
     for (size_t i = 0; i < columns_.size(); ++i) {
@@ -186,8 +200,6 @@ class Loader {
     NoteOrderOfStatics(table);
     if (!prepared.ok()) return OfColumns(prepared.status());
     prepared_ = *std::move(prepared);
-    if (!times_.has_value()) markers_.resize(places_.size());
-    for (size_t column = 0; column < places_.size(); ++column) markers_[places_[column]] = column;
     return absl::OkStatus();
   }
 
@@ -219,23 +231,6 @@ class Loader {
               << "); cqlsh sorts both by name. For a file of cqlsh, list the columns in COPY\n";
   }
 
-  // An export has a record with a null clustering key for each partition that has only static values.
-  void PrepareStatics() {
-    std::vector<std::string> names;
-    std::vector<size_t> fields;
-    for (const auto& [name, kind] : kinds_) {
-      const size_t field = std::ranges::find(columns_, name) - columns_.begin();
-      if (field == columns_.size()) continue;
-      const bool of_row = kind == "clustering" || kind == "regular";
-      (of_row ? row_fields_ : fields).push_back(field);
-      if (!of_row) names.push_back(QuoteName(name));
-    }
-    if (!times_.has_value()) statics_markers_ = fields;
-    statics_query_ = times_.has_value() ? times_->Statement(QualifiedTable(), &statics_markers_,
-                                                            /*only_statics=*/true)
-                                        : InsertText(names);
-  }
-
   void KeepTimes(const std::vector<ColumnOfTable>& table) {
     std::vector<std::string> lists;
     for (const ColumnOfTable& column : table) {
@@ -254,13 +249,12 @@ class Loader {
     times_ = times;
   }
 
-  RowKeys KeysOfRows(const std::vector<ColumnOfTable>& table) const {
-    const std::vector<data::DataType> types = TypesOfColumns(columns_, table);
+  RowKeys KeysOfRows() const {
     const auto loaded = [&](std::string_view of_kind) {
       std::vector<RowKeys::Column> found;
       for (const auto& [name, kind] : kinds_) {
         const size_t index = std::ranges::find(columns_, name) - columns_.begin();
-        if (kind == of_kind && index < columns_.size()) found.push_back({index, types[index]});
+        if (kind == of_kind && index < columns_.size()) found.push_back({index, types_[index]});
       }
       return found;
     };
@@ -271,34 +265,28 @@ class Loader {
     return options_.ttl_seconds ? absl::StrCat(" USING TTL ", *options_.ttl_seconds) : "";
   }
 
-  std::string InsertOf(const std::vector<std::string>& names) {
-    for (size_t i = 0; i < names.size(); ++i) places_.push_back(static_cast<int>(i));
-    return InsertText(names);
-  }
-
-  std::string InsertText(const std::vector<std::string>& names) const {
-    return absl::StrCat(
-        "INSERT INTO ", QualifiedTable(), " (", absl::StrJoin(names, ", "), ") VALUES (",
-        absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", "), ")", Ttl());
-  }
-
-  // Everything but the key is a counter, and is named first.
-  std::string IncrementOf(const std::vector<std::string>& names) {
+  // `markers` gets the field of each marker. An export has a record with a null clustering key for each partition that has only
+  // static values, and that takes a statement of its own.
+  std::string StatementOf(bool only_statics, std::vector<size_t>* markers) const {
+    if (times_.has_value()) return times_->Statement(QualifiedTable(), markers, only_statics);
+    for (size_t field = 0; field < columns_.size(); ++field)
+      if (!only_statics || (field_kinds_[field] != kClustering && field_kinds_[field] != kRegular))
+        markers->push_back(field);
+    const auto is_counter = [this](size_t field) { return counters_.contains(columns_[field]); };
+    std::ranges::stable_partition(*markers, is_counter);
     std::vector<std::string> added;
-    std::vector<std::string> key;
-    for (size_t i = 0; i < names.size(); ++i) {
-      if (counters_.contains(columns_[i])) {
-        added.push_back(absl::StrCat(names[i], " = ", names[i], " + ?"));
-      } else {
-        key.push_back(absl::StrCat(names[i], " = ?"));
-      }
+    std::vector<std::string> names;
+    for (const size_t field : *markers) {
+      const std::string name = QuoteName(columns_[field]);
+      is_counter(field) ? added.push_back(absl::StrCat(name, " = ", name, " + ?"))
+                        : names.push_back(name);
     }
-    int counter = 0;
-    auto of_key = static_cast<int>(added.size());
-    for (const std::string& column : columns_)
-      places_.push_back(counters_.contains(column) ? counter++ : of_key++);
+    if (counters_.empty())
+      return absl::StrCat(
+          "INSERT INTO ", QualifiedTable(), " (", absl::StrJoin(names, ", "), ") VALUES (",
+          absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", "), ")", Ttl());
     return absl::StrCat("UPDATE ", QualifiedTable(), Ttl(), " SET ", absl::StrJoin(added, ", "),
-                        " WHERE ", absl::StrJoin(key, " AND "));
+                        " WHERE ", absl::StrJoin(names, " = ? AND "), " = ?");
   }
 
   // What is wrong with the columns; the place in a text that nobody wrote is left out.
@@ -353,6 +341,7 @@ class Loader {
                                          times_.has_value(), statics_query_},
                     bad_, *settled_);
     // A counter's row has its own request id, which a batch could not keep.
+    if (!ids_.has_value() && !options_.clears_empty.has_value()) FindNewRows();
     if (!ids_.has_value()) windows_.emplace([this](auto& window) { return Write(window); });
     const absl::StatusOr<bool> ended = SendRecords(&report);
     windows_.reset();
@@ -377,9 +366,23 @@ class Loader {
     return report;
   }
 
+  void FindNewRows() {
+    if (std::ranges::count(field_kinds_, kRegular) == 0 ||
+        std::ranges::count(field_kinds_, kPartitionKey) == 0)
+      return;
+    std::vector<NewRows::Marker> markers;
+    std::set<size_t> seen;
+    for (const size_t field : markers_) {
+      const bool is_key = KindOfField(field) <= kClustering && seen.insert(field).second;
+      markers.push_back({is_key ? QuoteName(columns_[field]) : "", KindOfField(field) == kRegular});
+    }
+    new_rows_.emplace(global_, connection_, options_, QualifiedTable(), std::move(markers));
+  }
+
   // Returns whether all rows were written. It runs on the thread of `windows_`.
   bool Write(std::vector<LoadRow>& window) {
     const uint64_t before = sender_->written();
+    if (new_rows_.has_value()) new_rows_->UnsetNulls(window);
     sender_->Write(window);
     return sender_->written() - before == window.size();
   }
@@ -393,7 +396,10 @@ class Loader {
       if (options_.interrupted()) return false;
       if (absl::IsDataLoss(more.status())) return more.status();
       if (more.ok() && !*more) return true;
-      if (number < report->resumed_after) continue;
+      if (number < report->resumed_after) {
+        if (more.ok()) RecallStaticCounts();
+        continue;
+      }
       ++report->read;
       const CsvReader& reader = rows_->reader();
       auto row = more.ok() ? MakeRow(number) : absl::StatusOr<LoadRow>(more.status());
@@ -464,21 +470,75 @@ class Loader {
     if (due - absl::Now() > absl::Milliseconds(10)) absl::SleepFor(due - absl::Now());
   }
 
+  // An empty collection that is not frozen is the same as null.
+  bool HasValuesOfRow(const std::vector<data::Value>& values) const {
+    for (size_t field = 0; field < columns_.size(); ++field) {
+      const Kind kind = field_kinds_[field];
+      if ((kind != kClustering && kind != kRegular) || !values[field].has_value()) continue;
+      const data::DataType& type = types_[field];
+      if (!type.is_collection() || !type.multi_cell() || *values[field] != data::EncodeInt(0))
+        return true;
+    }
+    return false;
+  }
+
+  // An export repeats a static counter in each row of its partition, so only the first of them adds it.
+  absl::Status KeepFirstStaticCounts(const LoadRow& row, std::vector<data::Value>* values) const {
+    for (size_t field = 0; field < columns_.size() && row.statics != 0; ++field) {
+      data::Value& value = (*values)[field];
+      if (field_kinds_[field] != kStatic || !value.has_value() || value->empty()) continue;
+      const int64_t count = data::DecodeBigint(*value);
+      const auto [first, is_first] =
+          options_.memory->static_counts[columns_[field]].try_emplace(row.partition, count);
+      if (first->second != count)
+        return absl::InvalidArgumentError(absl::StrCat(
+            "column ", columns_[field], ": an earlier row of this partition has added ",
+            first->second, " to this static counter, so the field must be equal or empty"));
+      if (!is_first) value.reset();
+    }
+    return absl::OkStatus();
+  }
+
+  // For a record that an earlier run has settled, and has reported if it is bad.
+  void RecallStaticCounts() {
+    if (HasStaticCounters()) MakeRow(0).IgnoreError();
+  }
+
+  absl::Status RecallAllStaticCounts() {
+    while (HasStaticCounters() && !options_.interrupted()) {
+      const absl::StatusOr<bool> more = rows_->Next();
+      if (absl::IsDataLoss(more.status()) || (more.ok() && !*more)) return more.status();
+      if (more.ok()) RecallStaticCounts();
+    }
+    return absl::OkStatus();
+  }
+
+  bool HasStaticCounters() const {
+    return !counters_.empty() && std::ranges::count(field_kinds_, kStatic) > 0;
+  }
+
+  // The length that stands for a field without a value.
+  int32_t LengthOfEmpty(size_t field) {
+    const Kind kind = KindOfField(field);
+    if (kind <= kClustering) return kNullLength;
+    if (kind == kOther || !counters_.empty() || rows_->IsMissing(field)) return kUnsetLength;
+    if (kind == kStatic && !options_.clears_empty.has_value() &&
+        !std::exchange(told_of_empty_, true))
+      std::cerr << "note: an empty field of a static column keeps the value that its partition "
+                   "has; CLEAREMPTY = TRUE deletes that\n";
+    return options_.clears_empty.value_or(kind == kRegular) ? kNullLength : kUnsetLength;
+  }
+
   absl::StatusOr<LoadRow> MakeRow(uint64_t number) {
     THOLOS_ASSIGN_OR_RETURN(std::vector<data::Value> values, rows_->Values());
     if (times_.has_value()) THOLOS_RETURN_IF_ERROR(times_->Append(options_.ttl_seconds, &values));
     LoadRow row{.record = std::string(rows_->reader().raw()),
                 .number = number,
                 .line = rows_->reader().line()};
-    if (ids_.has_value()) {
-      row.request_id = ids_->IdOf(number);
-    } else {
-      row_keys_->Set(values, &row);
-    }
-    row.only_statics = row.statics != 0 && !row_fields_.empty() &&
-                       std::ranges::none_of(row_fields_, [&values](size_t field) {
-                         return values[field].has_value();
-                       });
+    if (ids_.has_value()) row.request_id = ids_->IdOf(number);
+    row_keys_->Set(values, &row);
+    row.only_statics = row.statics != 0 && markers_ != statics_markers_ && !HasValuesOfRow(values);
+    if (!counters_.empty()) THOLOS_RETURN_IF_ERROR(KeepFirstStaticCounts(row, &values));
     const std::vector<size_t>& markers = row.only_statics ? statics_markers_ : markers_;
     size_t bytes = 0;
     for (const size_t column : markers)
@@ -490,16 +550,10 @@ class Loader {
     char* out = row.values.data();
     for (const size_t column : markers) {
       const data::Value& value = values[column];
-      // A null would be a tombstone, which every later read has to go over.
-      const bool is_cell = column < is_key_.size() && !is_key_[column] && !ids_.has_value();
-      const int32_t missing =
-          (column < is_key_.size() && is_key_[column]) || (is_cell && options_.clears_empty)
-              ? kNullLength
-              : kUnsetLength;
-      if (is_cell && !value && !options_.clears_empty && !std::exchange(told_of_empty_, true))
-        std::cerr << "empty fields keep the values that a row already has; CLEAREMPTY = true "
-                     "deletes those\n";
-      const auto length = static_cast<uint32_t>(value.has_value() ? value->size() : missing);
+      const int32_t signed_length =
+          value.has_value() ? static_cast<int32_t>(value->size()) : LengthOfEmpty(column);
+      row.has_nulls |= signed_length == kNullLength && !row.only_statics;
+      const auto length = static_cast<uint32_t>(signed_length);
       for (int shift = 24; shift >= 0; shift -= 8) *out++ = static_cast<char>(length >> shift);
       if (value.has_value()) out += value->copy(out, value->size());
     }
@@ -516,18 +570,17 @@ class Loader {
   BadRecords bad_;
   bool told_of_empty_ = false;
   std::vector<std::string> columns_;
-  std::vector<std::string> keys_;   // the table's key columns
-  std::vector<bool> is_key_;        // of each of columns_
-  std::set<std::string> counters_;  // of the table
-  std::vector<int> places_;         // of `columns_` among the statement's markers
-  std::vector<size_t> markers_;     // the inverse of places_
+  std::vector<std::string> keys_;      // the table's key columns
+  std::vector<Kind> field_kinds_;      // of each of columns_
+  std::vector<data::DataType> types_;  // likewise
+  std::set<std::string> counters_;     // of the table
+  std::vector<size_t> markers_;        // the field of each of the statement's markers
   std::vector<std::pair<std::string, std::string>> kinds_;  // of the table's columns, by name
   std::optional<RowKeys> row_keys_;
   std::optional<CellTimes> times_;
   std::string query_;
   std::string statics_query_;
   std::vector<size_t> statics_markers_;
-  std::vector<size_t> row_fields_;  // those of clustering and regular columns
   uint64_t bad_before_ = 0;
   pb::PrepareResponse prepared_;
   LoadProgress progress_;
@@ -537,6 +590,7 @@ class Loader {
   absl::Time started_;
   absl::Time saved_;
   std::optional<RowSender> sender_;
+  std::optional<NewRows> new_rows_;
   std::optional<RowWindows> windows_;  // while rows other than counters are read
 };
 

@@ -14,10 +14,13 @@
 #include <functional>
 #include <istream>
 #include <limits>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "cli/connection.h"
 #include "cli/load/csv.h"
@@ -26,6 +29,14 @@
 #include "cli/shell/shell_words.h"
 
 namespace tholos::cli {
+
+// What the inputs of one command must know of each other.
+struct LoadMemory {
+  bool has_looked_at_table = false;
+  std::vector<uint64_t> loaded_keys;  // A filter (new_rows.h), if the table was empty.
+  // What has been added to a static counter, by column and partition.
+  std::map<std::string, absl::flat_hash_map<std::string, int64_t>> static_counts;
+};
 
 struct LoadOptions {
   TableName table;
@@ -42,7 +53,8 @@ struct LoadOptions {
   std::optional<bool> header;
   bool takes_captions =
       true;  // A header that names no column stands above all columns of the table.
-  bool clears_empty = false;  // An empty field deletes the stored value.
+  // Whether an empty field deletes the stored value. Nothing: it does if its row exists and its column is not static.
+  std::optional<bool> clears_empty;
   ValueFormat values;
   std::optional<int32_t> ttl_seconds;
   std::string consistency = "QUORUM";
@@ -68,6 +80,7 @@ struct LoadOptions {
   std::string bad_file;         // bad records and why (bad_records.h); empty: not kept
   bool keeps_bad_file = false;  // adds to those of another load
   std::function<bool()> interrupted = [] { return false; };
+  std::shared_ptr<LoadMemory> memory = std::make_shared<LoadMemory>();  // Copies share it.
 };
 
 struct LoadReport {

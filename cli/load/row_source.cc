@@ -60,6 +60,14 @@ absl::StatusOr<bool> IsJsonLines(const std::string& sample, bool may_have_titles
   return false;
 }
 
+// Whether timestamps tell the elements of a set or a map apart, at any depth.
+bool HasTimestampsInKeys(const data::DataType& type) {
+  if (type.is_simple()) return false;
+  const bool has_keys = type.id() == data::TypeId::kSet || type.id() == data::TypeId::kMap;
+  return (has_keys && type.arguments()[0].References(data::TypeId::kTimestamp)) ||
+         std::ranges::any_of(type.arguments(), HasTimestampsInKeys);
+}
+
 }  // namespace
 
 absl::Status RecordInput::Open() {
@@ -115,9 +123,6 @@ absl::StatusOr<std::unique_ptr<RowSource>> RowSource::Open(
   if (may_be_json) {
     THOLOS_ASSIGN_OR_RETURN(is_json, IsJsonLines(input->sample(), columns > 1));
   }
-  if (is_json && options.clears_empty)
-    return absl::InvalidArgumentError(
-        "CLEAREMPTY is for CSV: with JSON lines it would also delete the values of missing keys");
   const auto fields =
       is_json || options.header == true ? WithTimeFields(table, input->sample(), is_json) : table;
   return is_json ? OpenJsonRows(std::move(input), options, fields)
@@ -133,6 +138,16 @@ std::vector<data::DataType> TypesOfColumns(const std::vector<std::string>& colum
     types.push_back(found == table.end() ? data::DataType(data::TypeId::kText) : found->type);
   }
   return types;
+}
+
+void FitToColumns(const std::vector<std::string>& columns, const std::vector<ColumnOfTable>& table,
+                  data::Guesses* notes, std::vector<ValueFormat>* formats) {
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const auto column = std::ranges::find(table, columns[i], &ColumnOfTable::name);
+    formats->at(i).is_key =
+        column != table.end() && (column->is_key || HasTimestampsInKeys(column->type));
+    formats->at(i).notes = notes;
+  }
 }
 
 std::string NoteOnBlobs(const ValueFormat& given, const std::vector<ValueFormat>& found) {

@@ -82,6 +82,8 @@ class RowSource {
   virtual absl::StatusOr<bool> Next() = 0;
   // The current record's values for the fields that are not left out. kInvalidArgument: it is not a row.
   virtual absl::StatusOr<std::vector<data::Value>> Values() const = 0;
+  // Whether the record of the last Values() does not name the field at all, as a JSON object can.
+  virtual bool IsMissing(size_t /*field*/) const { return false; }
 
  protected:
   explicit RowSource(std::unique_ptr<RecordInput> input) : input_(std::move(input)) {}
@@ -104,6 +106,9 @@ std::string WithoutBareNumberWords(std::string_view line, bool as_null);
 // The type of each of `columns`; text for a name that the table lacks.
 std::vector<data::DataType> TypesOfColumns(const std::vector<std::string>& columns,
                                            const std::vector<ColumnOfTable>& table);
+// Sets what the format of each of `columns` must know about its column. `notes` outlives the formats.
+void FitToColumns(const std::vector<std::string>& columns, const std::vector<ColumnOfTable>& table,
+                  data::Guesses* notes, std::vector<ValueFormat>* formats);
 // The line that tells the user if the survey found blobs in base64.
 std::string NoteOnBlobs(const ValueFormat& given, const std::vector<ValueFormat>& found);
 

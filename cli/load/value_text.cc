@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <optional>
 
 #include "absl/strings/ascii.h"
@@ -153,6 +154,17 @@ absl::StatusOr<std::string> PlainNumber(TypeId type, std::string_view text,
       "what between thousands");
 }
 
+// A program that holds whole numbers as floats, as pandas does in a column with gaps, writes 7 as 7.0. From 2^53 on, one float stands
+// for several of them. `number` has only zeros after its point.
+absl::Status CheckExact(std::string_view number) {
+  constexpr size_t kDigitsOf2To53 = 16;
+  double value = 0;
+  if (number.size() < kDigitsOf2To53 || !absl::SimpleAtod(base::ToAbsl(number), &value) ||
+      std::abs(value) < 0x1p53 || absl::StrFormat("%.1f", value) != number)
+    return absl::OkStatus();
+  return Refused(number, "is a float beyond 2^53, which may have lost digits; export integers");
+}
+
 absl::StatusOr<std::string> NumberText(TypeId type, std::string_view text,
                                        const NumberMarks& marks) {
   text = Trimmed(text);
@@ -161,6 +173,7 @@ absl::StatusOr<std::string> NumberText(TypeId type, std::string_view text,
   // Tables of other programs write 7 as 7.0.
   const size_t point = IsInteger(type) ? plain.find('.') : plain.npos;
   if (point != plain.npos && point > 0 && plain.find_first_not_of('0', point + 1) == plain.npos) {
+    THOLOS_RETURN_IF_ERROR(CheckExact(plain));
     plain.resize(point);
   }
   return plain;
@@ -346,6 +359,25 @@ absl::StatusOr<std::string> EncodeFormatted(TypeId type, absl::Time time, const 
   return EncodeTime(type, time, text);
 }
 
+// For a valid timestamp as CQL writes it.
+bool HasDigitsBelowMillis(std::string_view text) {
+  const size_t point = text.find('.');
+  if (point == text.npos) return false;
+  const std::string_view fraction = text.substr(point + 1);
+  return fraction.substr(0, fraction.find_first_not_of("0123456789")).find_first_not_of('0', 3) !=
+         text.npos;
+}
+
+absl::Status CheckCut(std::string_view text, const ValueFormat& format) {
+  if (format.cuts_timestamps) return absl::OkStatus();
+  if (format.is_key)
+    return Refused(text,
+                   "has digits below a millisecond, which a timestamp cannot hold, so different "
+                   "keys could become one; CUTTIMESTAMPS = TRUE drops them all the same");
+  data::AddGuess("a timestamp holds milliseconds, and further digits are dropped", format.notes);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::string> ParseTime(const data::DataType& type, std::string_view text,
                                       const ValueFormat& format) {
   if (type.id() == TypeId::kTimestamp && data::IsNow(Trimmed(text))) {
@@ -353,11 +385,20 @@ absl::StatusOr<std::string> ParseTime(const data::DataType& type, std::string_vi
   }
   const bool has_day = type.id() != TypeId::kTime;
   const auto time = has_day ? ParseFormatted(format.datetime, text) : std::nullopt;
-  if (time.has_value()) return EncodeFormatted(type.id(), *time, format.datetime, text);
+  const bool is_timestamp = type.id() == TypeId::kTimestamp;
+  if (time.has_value()) {
+    THOLOS_ASSIGN_OR_RETURN(std::string bytes,
+                            EncodeFormatted(type.id(), *time, format.datetime, text));
+    if (is_timestamp && absl::FromUnixMillis(data::DecodeBigint(bytes)) != *time)
+      THOLOS_RETURN_IF_ERROR(CheckCut(text, format));
+    return bytes;
+  }
   if (int64_t number = 0; absl::SimpleAtoi(base::ToAbsl(text), &number)) {
     return ParseTimeNumber(type, Trimmed(text), number);
   }
   absl::StatusOr<std::string> bytes = type.FromText(text);
+  if (bytes.ok() && is_timestamp && HasDigitsBelowMillis(text))
+    THOLOS_RETURN_IF_ERROR(CheckCut(text, format));
   if (bytes.ok() || !has_day) return bytes;
   if (format.datetime.empty()) {
     return absl::InvalidArgumentError(
@@ -375,12 +416,15 @@ absl::StatusOr<std::string> ParseElement(const data::DataType& type, std::string
                                          const ValueFormat& format) {
   const TypeId id = type.id();
   if (id == TypeId::kBlob) return ParseBlob(type, text, format.blobs);
+  if (id == TypeId::kDuration && text.empty()) text = "0s";  // as SELECT JSON writes it
   const bool is_time = id == TypeId::kTimestamp || id == TypeId::kDate || id == TypeId::kTime;
   // pandas writes 7 as 7.0 in a column with gaps.
   if ((IsInteger(id) || id == TypeId::kTimestamp) && text.size() > 2 && text.ends_with(".0") &&
       text.find_first_not_of("-0123456789") == text.size() - 2 &&
-      (IsInteger(id) || !ParseFormatted(format.datetime, text)))
+      (IsInteger(id) || !ParseFormatted(format.datetime, text))) {
+    THOLOS_RETURN_IF_ERROR(CheckExact(text));
     text.remove_suffix(2);
+  }
   return is_time ? ParseTime(type, text, format) : type.FromText(InCqlSpelling(id, text));
 }
 

@@ -33,6 +33,11 @@ struct ValueFormat {
   int double_digits = 0;
   BlobFormat blobs = BlobFormat::kUnknown;  // only for reading
   std::string null = {};  // only for reading: the word for null in a tuple or a user-defined type
+  // The rest is only for reading. Digits below a millisecond are refused in a key, where two values could become one, and are
+  // dropped with a note elsewhere. With `cuts_timestamps` they are just dropped.
+  bool cuts_timestamps = false;
+  bool is_key = false;
+  data::Guesses* notes = nullptr;
 };
 
 // These tell whether the fields of a column are written as numbers, or stand as they are.

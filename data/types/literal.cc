@@ -38,6 +38,8 @@ bool IsConstructor(std::string_view name, const DataType& type) {
 struct Leniency {
   bool escapes = false;        // A backslash in single quotes is as in Python's.
   bool lone_brackets = false;  // Brackets in a text without quotes are letters like others.
+  bool blanks = false;         // Blanks separate the elements of an array, as numpy prints it.
+  bool equals = false;         // '=' follows the key of a map, as DuckDB prints it.
 };
 
 // Where an element stands.
@@ -99,6 +101,12 @@ class LiteralParser {
   }
 
   absl::StatusOr<std::string> Parse(const DataType& type, Slot slot) {
+    SkipBlanks();
+    // An inner collection or tuple may have its literal in a string, as it must where it is a key in JSON.
+    if (!type.is_simple() && slot.close != '\0' && rest_.starts_with('"')) {
+      THOLOS_ASSIGN_OR_RETURN(const std::string literal, TakeString());
+      return LiteralParser(literal, leniency_, options_).ParseAll(type);
+    }
     if (!TakeCall(type)) return ParseValue(type, slot);
     if (type.id() == TypeId::kSet && Take(')')) return EncodeSet(type, {});
     THOLOS_ASSIGN_OR_RETURN(std::string bytes, ParseValue(type, {.close = ')'}));
@@ -138,8 +146,11 @@ class LiteralParser {
     if (NullSize(slot) > 0) return Expected(base::StrCat("a value of ", type.name(), ", not null"));
     std::string_view word = BareWord(type);
     if (HoldsText(type)) {
+      if (leniency_.blanks) return Expected("a text in quotes");
       THOLOS_ASSIGN_OR_RETURN(word, BareText(slot));
     }
+    if (leniency_.blanks) word = word.substr(0, word.find_first_of(" \t\r\n"));
+    if (leniency_.equals && slot.is_key) word = word.substr(0, word.find('='));
     while (!word.empty() && IsBlank(word.back())) word.remove_suffix(1);
     if (word.empty()) return Expected(base::StrCat("a value of ", type.name()));
     absl::StatusOr<std::string> bytes = options_.parse_simple(type, word);
@@ -165,7 +176,8 @@ class LiteralParser {
     for (; end < rest_.size(); ++end) {
       const char c = rest_[end];
       if (depth == 0 && (c == ',' || c == slot.close)) break;
-      if (depth == 0 && c == ':') {
+      if (leniency_.equals && slot.is_key && c == '=') break;
+      if (depth == 0 && c == ':' && !leniency_.equals) {
         is_key_end = slot.is_key && rest_.substr(end + 1, 1).find_first_of(" \t\r\n'\"([{") == 0;
         if (is_key_end) break;
         first_colon = std::min(first_colon, end);
@@ -179,6 +191,12 @@ class LiteralParser {
       return Expected("quotes around a text with a bracket that has no partner");
     if (slot.is_key && !is_key_end) end = std::min(end, first_colon);
     const std::string_view text = rest_.substr(0, end);
+    if (leniency_.equals) return text;
+    // In {home='https://example.org'} and {home=https://example.org}, the colon ends no key.
+    if (const size_t sign = text.find('=');
+        slot.is_key && sign != kNone &&
+        (!is_key_end || text.substr(sign + 1).find_first_of("'([{") == 0))
+      return Expected("quotes around a key with '='");
     if (first_colon < end && (slot.is_key || slot.is_after_colon))
       Guess(
           "a colon inside a key or a value without quotes is part of the text; cqlsh would cut the "
@@ -254,6 +272,13 @@ class LiteralParser {
     return Value();
   }
 
+  bool TakeSeparator(char close) {
+    if (!leniency_.blanks) return Take(',');
+    const size_t before = rest_.size();
+    SkipBlanks();
+    return rest_.size() < before && !rest_.starts_with(close);
+  }
+
   absl::StatusOr<std::string> ParseSequence(const DataType& type, char open, char close) {
     THOLOS_RETURN_IF_ERROR(Require(open));
     std::vector<std::string> elements;
@@ -261,7 +286,7 @@ class LiteralParser {
       do {
         THOLOS_ASSIGN_OR_RETURN(std::string element, Parse(type.arguments()[0], {.close = close}));
         elements.push_back(std::move(element));
-      } while (Take(','));
+      } while (TakeSeparator(close));
       THOLOS_RETURN_IF_ERROR(Require(close));
     }
     std::vector<std::string_view> views(elements.begin(), elements.end());
@@ -274,22 +299,14 @@ class LiteralParser {
     return EncodeVector(type, views);
   }
 
-  // Keys are strings in JSON, so one that is a collection or a tuple has its literal in a string.
-  absl::StatusOr<std::string> ParseKey(const DataType& type) {
-    SkipBlanks();
-    if (type.is_simple() || !rest_.starts_with('"'))
-      return Parse(type, {.close = '}', .is_key = true});
-    THOLOS_ASSIGN_OR_RETURN(const std::string literal, TakeString());
-    return LiteralParser(literal, leniency_, options_).ParseAll(type);
-  }
-
   absl::StatusOr<std::string> ParseMap(const DataType& type) {
     THOLOS_RETURN_IF_ERROR(Require('{'));
     std::vector<std::pair<std::string, std::string>> entries;
     if (!Take('}')) {
       do {
-        THOLOS_ASSIGN_OR_RETURN(std::string key, ParseKey(type.arguments()[0]));
-        THOLOS_RETURN_IF_ERROR(Require(':'));
+        THOLOS_ASSIGN_OR_RETURN(std::string key,
+                                Parse(type.arguments()[0], {.close = '}', .is_key = true}));
+        THOLOS_RETURN_IF_ERROR(Require(leniency_.equals ? '=' : ':'));
         THOLOS_ASSIGN_OR_RETURN(std::string value,
                                 Parse(type.arguments()[1], {.close = '}', .is_after_colon = true}));
         entries.emplace_back(std::move(key), std::move(value));
@@ -408,7 +425,10 @@ absl::StatusOr<std::string> TryLiteral(const DataType& type, std::string_view te
   if (options.guesses == nullptr) return bytes;
   if (!bytes.ok()) {
     options.guesses->resize(guesses);
-  } else if (leniency.escapes) {
+  } else if (leniency.equals) {
+    AddGuess("'=' ends the key of a map, as DuckDB writes it; cqlsh would look for a colon",
+             options.guesses);
+  } else if (leniency.escapes && text.find('\\') != text.npos) {
     AddGuess("backslashes in an element are read as Python's escapes; cqlsh would keep them",
              options.guesses);
   } else if (leniency.lone_brackets) {
@@ -475,6 +495,11 @@ absl::StatusOr<std::string> ParseLiteral(const DataType& type, std::string_view 
   if (text.find("\\'") != std::string_view::npos) {
     absl::StatusOr<std::string> escaped = TryLiteral(type, text, {.escapes = true}, options);
     if (escaped.ok()) return escaped;
+  }
+  for (const Leniency other :
+       {Leniency{.escapes = true, .blanks = true}, Leniency{.escapes = true, .equals = true}}) {
+    absl::StatusOr<std::string> of_other = TryLiteral(type, text, other, options);
+    if (of_other.ok()) return of_other;
   }
   if (options.guesses != nullptr) {
     absl::StatusOr<std::string> flat = TryLiteral(type, text, {.lone_brackets = true}, options);

@@ -11,6 +11,8 @@
 //   JSON           ["a", "it's \"b\""] for lists, sets, tuples; {"a": 1}; {"street": null}
 //   Python         {'a', "it's"}, set(), frozenset({'a'}), [UUID('...')], ('a',), None, 'it\'s'
 //   cqlsh          {street: , number: 1}, where null is nothing
+//   numpy          [ 0.5 -2. ], ['a' 'b']
+//   DuckDB         {a=1, 'b c'=2}
 //   tuples         a:1:@ (the old notation, with \: for a colon and @ for null)
 //
 // What is in single quotes is read as CQL has it, a backslash as itself; in double quotes as JSON. A text without quotes runs to
