@@ -7,9 +7,10 @@
 namespace tholos::cli {
 
 absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string& view,
-                                      const std::string& columns) {
+                                      const std::string& columns, const std::string& where) {
   v1::ExecuteRequest request;
-  request.set_query("SELECT " + columns + " FROM system_views." + view);
+  request.set_query("SELECT " + columns + " FROM system_views." + view +
+                    (where.empty() ? "" : " WHERE " + where));
   ViewContents contents;
   do {
     grpc::ClientContext context;
@@ -17,9 +18,12 @@ absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string&
     v1::ExecuteResponse response;
     const grpc::Status status = connection.cql().Execute(&context, request, &response);
     if (status.error_code() == grpc::StatusCode::INVALID_ARGUMENT)
-      return absl::UnimplementedError(
-          connection.Explain(status) + " (this needs a node of release " +
-          (view == "running_statements" || view == "jobs" ? "0.6" : "0.4") + " or later)");
+      return absl::UnimplementedError(connection.Explain(status) +
+                                      " (this needs a node of release " +
+                                      (view == "table_writes"                           ? "0.7"
+                                       : view == "running_statements" || view == "jobs" ? "0.6"
+                                                                                        : "0.4") +
+                                      " or later)");
     if (!status.ok())
       return absl::Status(static_cast<absl::StatusCode>(status.error_code()),
                           connection.Explain(status));
@@ -39,7 +43,7 @@ absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string&
     request.set_paging_state(page.paging_state());
   } while (!request.paging_state().empty());
   for (const std::string& note : contents.hidden)
-    std::cerr << "note: " << view << ": " << note << "\n";
+    if (where.empty()) std::cerr << "note: " << view << ": " << note << "\n";
   return contents;
 }
 

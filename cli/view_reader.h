@@ -17,8 +17,9 @@ struct ViewContents {
   std::vector<std::string> hidden;    // what this role may not see
 };
 
-// Reads all pages of SELECT `columns` FROM system_views.`view`. It prints a note on what is hidden.
+// Reads all pages of SELECT `columns` FROM system_views.`view` WHERE `where`. Without a condition, it prints a note on what is hidden.
 absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string& view,
-                                      const std::string& columns = "*");
+                                      const std::string& columns = "*",
+                                      const std::string& where = "");
 
 }  // namespace tholos::cli

@@ -24,6 +24,7 @@ struct ImportTarget {
   data::TableSchema table;
   DropTimes dropped;
   std::map<std::string, LocalDrop> local_drops;  // some of the columns in `dropped`
+  bool is_new = false;                           // The import has just created it.
 };
 
 struct MappedColumn {

@@ -74,6 +74,25 @@ TEST(CassandraReader, ReadsEveryKindOfTombstoneInEveryFormat) {
   }
 }
 
+TEST(CassandraReader, KnowsTheNewestTimestampOfAFileInEveryFormat) {
+  for (const auto& [version, name] :
+       {std::pair("nb", "nb-2-big"), std::pair("oa", "oa-2-big"), std::pair("da", "da-2-bti")}) {
+    const SampleFiles files = ReadSample(base::StrCat(version, "/orders"));
+    const std::string text = TextOf(files, name);
+    constexpr std::string_view kKey = R"("timestamp":)";
+    int64_t newest = 0;
+    for (size_t at = text.find(kKey); at != text.npos; at = text.find(kKey, at + 1))
+      newest = std::max<int64_t>(newest, std::stoll(text.substr(at + kKey.size(), 20)));
+    base::sim::TestWorld world;
+    PutFiles(world, "/in", files);
+    const auto reader =
+        world.Run(SSTableReader::Open(world.files(), base::StrCat("/in/", name, "-Data.db")));
+    ASSERT_TRUE(reader.ok()) << reader.status();
+    EXPECT_GT(newest, 0);
+    EXPECT_EQ((*reader)->header().newest_timestamp, newest) << name;
+  }
+}
+
 TEST(CassandraReader, AllCompressorsGiveTheSameData) {
   const std::string plain = ReadSample("oa/plain").at("oa-1-big-Data.db");
   for (const char* table :

@@ -13,6 +13,7 @@ namespace tholos::migrate {
 namespace {
 
 constexpr uint32_t kValidationPart = 0;
+constexpr uint32_t kStatsPart = 2;
 constexpr uint32_t kHeaderPart = 3;
 constexpr uint32_t kStatisticsPartsMax = 16;
 constexpr uint64_t kHeaderColumnsMax = 65535;
@@ -81,6 +82,14 @@ absl::Status TakeSerializationHeader(Cursor& in, Header* header) {
   return in.ok() ? absl::OkStatus() : absl::DataLossError("the header is cut short");
 }
 
+int64_t NewestTimestampOf(std::string_view stats) {
+  Cursor in(stats);
+  for (int histogram = 0; histogram < 2; ++histogram) in.Raw(uint64_t{in.Fixed<uint32_t>()} * 16);
+  in.Raw(12 + 8);
+  const auto newest = static_cast<int64_t>(in.Fixed<uint64_t>());
+  return in.ok() ? newest : 0;
+}
+
 }  // namespace
 
 absl::StatusOr<Header> ParseStatistics(std::string_view bytes, const Version& version,
@@ -95,6 +104,9 @@ absl::StatusOr<Header> ParseStatistics(std::string_view bytes, const Version& ve
   Header header{.version = version,
                 .partitioner = std::string(partitioner.substr(partitioner.rfind('.') + 1)),
                 .checksum = base::Checksum64(bytes)};
+  if (const auto stats = std::ranges::find(parts, kStatsPart, &StatisticsPart::kind);
+      stats != parts.end())
+    header.newest_timestamp = NewestTimestampOf(stats->bytes);
   Cursor in(serialization->bytes);
   if (const absl::Status taken = TakeSerializationHeader(in, &header); !taken.ok())
     return DamagedAt(path, serialization->offset + in.offset(), base::ToStd(taken.message()));

@@ -3,6 +3,7 @@
 //   count:4 [crc]  {kind:4 offset:4}... [crc]  {part [crc]}...
 //
 //   part of kind 0   partitioner, with a 2-byte length; ...
+//   part of kind 2   two histograms of {count:4, 16 bytes each}; commit log position:12; smallest and largest timestamp; ...
 //   part of kind 3   smallest timestamp, local deletion time and TTL; partition key type;
 //                    clustering types; static columns; regular columns
 #pragma once
@@ -36,6 +37,7 @@ struct Header {
   std::vector<MarshalType> clustering;
   std::vector<HeaderColumn> columns;  // static, then regular
   size_t static_columns = 0;
+  int64_t newest_timestamp = 0;  // 0 if the file does not say
 };
 
 inline constexpr uint64_t kStatisticsBytesMax = 16 << 20;

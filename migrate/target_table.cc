@@ -215,6 +215,7 @@ absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const T
   if (present.empty())
     THOLOS_RETURN_IF_ERROR(CreateTargetTable(cluster, AdaptedScript(scripts.front(), name)));
   ImportTarget target;
+  target.is_new = present.empty();
   THOLOS_ASSIGN_OR_RETURN(target.table, DescribedTable(cluster, name));
   THOLOS_ASSIGN_OR_RETURN(target.dropped, DroppedInTarget(cluster, name));
   for (const SchemaScript& script : scripts) {

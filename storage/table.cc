@@ -115,6 +115,8 @@ TableStats Table::Stats() const {
       .writes = write_times_,
       .sstables_per_read = sstables_per_read_,
       .dropped_bytes = dropped_bytes()};
+  stats.has_flushed_writes = flushed_before_ != LogPosition();
+  stats.has_writes = stats.has_flushed_writes || first_unflushed().has_value();
   stats.newest = active_->max_timestamp();
   for (const Frozen& frozen : frozen_)
     stats.newest = std::max(stats.newest, frozen.memtable->max_timestamp());

@@ -39,6 +39,8 @@ void TableStats::Merge(const TableStats& other) {
   index_bytes += other.index_bytes;
   partition_bytes.Merge(other.partition_bytes);
   partition_cells.Merge(other.partition_cells);
+  has_writes |= other.has_writes;
+  has_flushed_writes |= other.has_flushed_writes;
   flushes += other.flushes;
   pending_flushes += other.pending_flushes;
   pending_compactions += other.pending_compactions;

@@ -75,6 +75,9 @@ struct TableStats {
   uint64_t tombstones = 0;
   data::Timestamp newest = data::kNoTimestamp;  // the largest timestamp in memtables and SSTables
   uint64_t dropped_bytes = 0;  // in the files beside sstable_bytes, until they are rewritten
+  // Whether writes have ever gone through a memtable, and have been flushed. Streams and bulk loads do not count.
+  bool has_writes = false;
+  bool has_flushed_writes = false;
 
   void Merge(const TableStats& other);
 };

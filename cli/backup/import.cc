@@ -21,11 +21,13 @@
 #include "base/status_macros.h"
 #include "base/words.h"
 #include "cli/backup/backup_job.h"
+#include "cli/backup/import_harms.h"
 #include "cli/progress.h"
 #include "cli/table.h"
 #include "migrate/convert_table.h"
 #include "migrate/cursor.h"
 #include "migrate/source_tables.h"
+#include "migrate/sstable_reader.h"
 #include "migrate/target_table.h"
 
 namespace tholos::cli {
@@ -46,6 +48,7 @@ struct ImportArguments {
   bool partial = false;
   bool drop_masks = false;
   bool drop_unlisted_columns = false;
+  AcceptedHarms accepted;
 };
 
 std::string RealPathOf(const std::string& path) {
@@ -195,19 +198,16 @@ class ImportCommand {
         "--drop-unlisted-columns leaves their values out"));
   }
 
-  // Each cluster gives a list's elements ids of its own, so equal writes do not merge.
-  void WarnOfLists(const data::TableSchema& table) {
-    const auto list = std::ranges::find_if(table.columns, [](const data::ColumnSchema& column) {
-      return column.type.id() == data::TypeId::kList && column.type.multi_cell();
-    });
-    if (list == table.columns.end()) return;
-    const auto rows =
-        RunForRawRows(connection_, absl::StrCat("SELECT ", data::QuoteName(table.columns[0].name),
-                                                " FROM ", data::QuoteName(table.keyspace), ".",
-                                                data::QuoteName(table.name), " LIMIT 1"));
-    if (rows.ok() && rows->empty()) return;
-    std::cerr << "warning: " << table.QualifiedName() << " is not empty. Elements of the list "
-              << list->name << " that an application wrote to both clusters will appear twice\n";
+  // The conversion reports a file that cannot be opened. Timestamps in the future say nothing about the files' age.
+  int64_t NewestSecondsOf(const migrate::SourceTable& source) {
+    int64_t newest = 0;
+    for (const std::string& path : source.data_files) {
+      const auto reader = Await(migrate::SSTableReader::Open(files_, path));
+      const int64_t seconds = reader.ok() ? (*reader)->header().newest_timestamp / 1'000'000 : 0;
+      if (seconds <= clock_.WallSeconds() + kImportClockMarginSeconds)
+        newest = std::max(newest, seconds);
+    }
+    return newest;
   }
 
   absl::Status Upload(const v1::RestoreTablesRequest& request, const std::string& directory,
@@ -277,12 +277,14 @@ class ImportCommand {
     THOLOS_ASSIGN_OR_RETURN(migrate::ImportTarget target,
                             migrate::PrepareTarget(cluster, name, source.scripts, source.dropped));
     THOLOS_RETURN_IF_ERROR(LeaveOutUnlistedColumns(source, &target));
+    if (!target.is_new)
+      THOLOS_RETURN_IF_ERROR(CheckHarms(connection_, target.table, NewestSecondsOf(source),
+                                        clock_.WallSeconds(), arguments_.accepted));
     const std::string table = target.table.QualifiedName();
     THOLOS_RETURN_IF_ERROR(Await(files_.MakeDirectories(arguments_.work)));
     const std::string directory =
         std::filesystem::path(RealPathOf(arguments_.work)) / (table + ".import");
     THOLOS_ASSIGN_OR_RETURN(const auto lock, Await(migrate::LockWorkDirectory(files_, directory)));
-    WarnOfLists(target.table);
     const auto converted = Convert(target, source, directory);
     if (converted.ok()) {
       for (const std::string& warning : converted->warnings)
@@ -355,6 +357,13 @@ void AddImport(CLI::App& app, GlobalOptions& global) {
   command->add_flag(
       "--drop-unlisted-columns", arguments->drop_unlisted_columns,
       "Leaves out the columns that the files have, but ScyllaDB's or Medusa's schema.cql lacks");
+  command->add_flag("--allow-returning-rows", arguments->accepted.returning_rows,
+                    "Loads files that are older than the grace period of a table that clients have "
+                    "written to");
+  command->add_flag("--allow-lost-counts", arguments->accepted.lost_counts,
+                    "Loads counters although clients have incremented some here");
+  command->add_flag("--allow-repeated-elements", arguments->accepted.repeated_elements,
+                    "Loads lists into a table that clients have written to");
   command->add_option("--work", arguments->work, "Directory for converted files")
       ->check(not_empty)
       ->capture_default_str();

@@ -23,7 +23,9 @@ auth::Needs NeedsToSee(const RowCollector::Fields& row, const auth::Identity& wh
   auth::Resource resource = auth::Resource::Table(keyspace, table);
   if (table.empty()) resource = auth::Resource::AllTables(keyspace);
   if (keyspace.empty()) resource = auth::Resource::AllKeyspaces();
-  return auth::To(auth::Permission::kSelect, resource);
+  // An import reads table_writes, and needs only MODIFY.
+  return auth::To(row.contains("flushed") ? auth::Permission::kModify : auth::Permission::kSelect,
+                  resource);
 }
 
 // What a role that monitors sees of a row that it may not read. False: nothing.
@@ -44,7 +46,8 @@ std::string HiddenRowsWarning(const std::string& view) {
   if (view == "running_statements")
     return "the statements of other roles are hidden: that needs the role tholos_monitor";
   return base::StrCat(view == "findings" ? "findings" : "rows",
-                      " about tables that this role may not read are hidden");
+                      " about tables that this role may not ",
+                      view == "table_writes" ? "write" : "read", " are hidden");
 }
 
 SystemTablePtr HistoryView(const char* name, const char* comment) {
@@ -201,6 +204,10 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"sstables", "bigint"},
                        {"tombstones", "bigint"}},
                       "size and upkeep of each table"),
+      MakeSystemTable("system_views", "table_writes", Readers::kEveryRole,
+                      {.partition = 1, .clustering = 1},
+                      {{"keyspace_name", "text"}, {"table_name", "text"}, {"flushed", "boolean"}},
+                      "the tables that clients have written to"),
       MakeSystemTable("system_views", "findings", Readers::kGranted,
                       {.partition = 1, .clustering = 2},
                       {{"check_name", "text"},

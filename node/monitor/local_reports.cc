@@ -148,6 +148,19 @@ base::Task<Report> LocalReports::OfShard(int index, View view) {
   co_return report;
 }
 
+base::Task<absl::StatusOr<Report>> LocalReports::WrittenTables() {
+  const ring::ClusterState::Ptr state = node_.cluster();
+  Report report;
+  for (const auto& table : state->schema().tables()) {
+    if (!IsUserTable(table.get())) continue;
+    const auto stats = co_await node_.engine().Stats(table->id);
+    if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
+    if (!stats.ok()) co_return stats.status();
+    if (stats->has_writes) report.written.push_back({table->id, stats->has_flushed_writes});
+  }
+  co_return report;
+}
+
 base::Task<absl::StatusOr<Report>> LocalReports::Tables() {
   const ring::ClusterState::Ptr state = node_.cluster();
   std::map<data::TableId, TableSummary> summaries;
@@ -206,6 +219,7 @@ base::Task<absl::StatusOr<Report>> LocalReports::Make(View view, base::Deadline 
   Report report;
   if (view == View::kNodes) co_return report;
   if (view == View::kTableStatus) co_return co_await Tables();
+  if (view == View::kTableWrites) co_return co_await WrittenTables();
   if (view == View::kLargePartitions) co_return co_await LargePartitions(deadline);
   if (view == View::kJobs) co_return Report{.jobs = JobsOf(deps_)};
   if (view == View::kEvents) co_return Report{.events = history_.contents().events};

@@ -46,6 +46,7 @@ class LocalReports {
   base::Task<void> SampleMetrics(base::MetricSums& latest);
   base::Task<Report> OfShard(int index, View view);
   base::Task<absl::StatusOr<Report>> Tables();
+  base::Task<absl::StatusOr<Report>> WrittenTables();
   base::Task<absl::StatusOr<Report>> LargePartitions(base::Deadline deadline);
 
   Node& node_;

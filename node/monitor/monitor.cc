@@ -18,11 +18,17 @@ namespace {
 
 // In the order of View.
 constexpr std::string_view kViewNames[] = {
-    "statements",          "slow_queries", "hot_partitions", "large_partitions",
-    "metrics_history",     "nodes",        "table_status",   "findings",
-    "metrics_history_48h", "events",       "failures",       "jobs"};
+    "statements", "slow_queries", "hot_partitions", "large_partitions",    "metrics_history",
+    "nodes",      "table_status", "findings",       "metrics_history_48h", "events",
+    "failures",   "jobs",         "table_writes"};
 constexpr size_t kNodesAskedAtOnce = 16;
 constexpr size_t kMissingNodesNamed = 10;
+
+template <typename Response>
+absl::StatusOr<Report> ReportIn(std::string_view body) {
+  THOLOS_ASSIGN_OR_RETURN(auto response, backup::DecodeRecord<Response>(body, "its report"));
+  return std::move(response.report);
+}
 
 absl::StatusOr<Report> DecodeReport(View view, std::string_view body, bool with_roles) {
   if (with_roles) {
@@ -30,13 +36,9 @@ absl::StatusOr<Report> DecodeReport(View view, std::string_view body, bool with_
     return std::move(named).Unpack();
   }
   if (view <= View::kFindings) return backup::DecodeRecord<Report>(body, "its report");
-  if (view == View::kJobs) {
-    THOLOS_ASSIGN_OR_RETURN(auto with_jobs,
-                            backup::DecodeRecord<ReportWithJobs>(body, "its report"));
-    return std::move(with_jobs.report);
-  }
-  THOLOS_ASSIGN_OR_RETURN(auto extended, backup::DecodeRecord<ExtendedReport>(body, "its report"));
-  return std::move(extended.report);
+  if (view == View::kJobs) return ReportIn<ReportWithJobs>(body);
+  if (view == View::kTableWrites) return ReportIn<ReportWithWrites>(body);
+  return ReportIn<ExtendedReport>(body);
 }
 
 // A command without --host would go to whichever cluster the operator's shell defaults to.
@@ -141,6 +143,8 @@ base::Task<absl::StatusOr<std::string>> Monitor::Respond(rpc::Incoming request) 
   if (view != number) co_return backup::EncodeRecord(ReportWithRoles::Pack(report));
   if (static_cast<View>(view) == View::kJobs)
     co_return backup::EncodeRecord(ReportWithJobs{report});
+  if (static_cast<View>(view) == View::kTableWrites)
+    co_return backup::EncodeRecord(ReportWithWrites{report});
   if (static_cast<View>(view) > View::kFindings)
     co_return backup::EncodeRecord(ExtendedReport{report});
   co_return backup::EncodeRecord(report);

@@ -116,6 +116,7 @@ void Report::Merge(Report other) {
   KeepHeaviest(500, &LargePartition::bytes, &large);
   MergeByKey(std::move(other.history), &HistorySample::end_seconds, &history);
   MergeByKey(std::move(other.tables), &TableSummary::id, &tables);
+  MergeByKey(std::move(other.written), &WrittenTable::id, &written);
   MergeByKey(
       std::move(other.findings),
       [](const Finding& f) { return std::tie(f.check, f.subject, f.partition); }, &findings);

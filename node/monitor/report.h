@@ -24,7 +24,8 @@ enum class View : uint8_t {
   kLongHistory,
   kEvents,
   kFailures,
-  kJobs  // The response is a ReportWithJobs.
+  kJobs,        // The response is a ReportWithJobs.
+  kTableWrites  // The response is a ReportWithWrites.
 };
 
 // As the keyspace of a record: a role needs SELECT on all keyspaces to see it.
@@ -140,6 +141,13 @@ struct TableSummary {
   }
 };
 
+struct WrittenTable {
+  base::Uuid id;
+  bool flushed = false;
+  void Merge(const WrittenTable& other) { flushed |= other.flushed; }
+  static auto Fields(auto& m) { return std::tie(m.id, m.flushed); }
+};
+
 struct Responder {
   base::Uuid id;
   uint64_t uptime_seconds = 0;
@@ -163,6 +171,7 @@ struct Report {
   std::vector<HistoryEvent> events;
   std::vector<Failures> failures;
   std::vector<JobReport> jobs;
+  std::vector<WrittenTable> written;
 
   // Combines the records with equal keys, and cuts each ranking to its bound.
   void Merge(Report other);
@@ -180,6 +189,11 @@ struct ExtendedReport {
 struct ReportWithJobs {
   Report report;
   static auto Fields(auto& m) { return std::tie(m.report, m.report.jobs); }
+};
+
+struct ReportWithWrites {
+  Report report;
+  static auto Fields(auto& m) { return std::tie(m.report, m.report.written); }
 };
 
 // The response to kStatements and kSlowQueries if the request has kRequestBit.

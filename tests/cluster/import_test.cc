@@ -67,6 +67,7 @@ class ImportTest : public testing::Test {
   void CheckOldTombstonesOutlastACompactionBetweenTwoImports();
   void CheckItNamesWhatItLeavesOutAndLoadsTheRest();
   void CheckItDropsNeitherMasksNorColumnsUnasked();
+  void CheckItAsksWhatClientsHaveWritten();
 
   TemporaryDirectory work_;
   std::optional<ProcessCluster> cluster_;
@@ -83,7 +84,8 @@ TEST_F(ImportTest, EveryReplicaAnswersAsCassandraDid) {
 
   ASSERT_TRUE(
       cluster_->Execute(1, "UPDATE shop.visits SET hits = hits + 10 WHERE page = 'a'").ok());
-  ASSERT_EQ(Import({kSamples + "nb/visits"}).exit_code, 0);
+  EXPECT_THAT(Import({kSamples + "nb/visits"}).output, HasSubstr("--allow-lost-counts"));
+  ASSERT_EQ(Import({"--allow-lost-counts", kSamples + "nb/visits"}).exit_code, 0);
   EXPECT_EQ(
       cluster_->Number(1, "SELECT hits FROM shop.visits WHERE page = 'a'", v1::CONSISTENCY_ALL),
       17);
@@ -181,10 +183,37 @@ void ImportTest::CheckItDropsNeitherMasksNorColumnsUnasked() {
   check(absl::StrReplaceAll(original.str(), {{"note text,", ""}}), "--drop-unlisted-columns");
 }
 
+void ImportTest::CheckItAsksWhatClientsHaveWritten() {
+  const std::string orders = kSamples + "da/orders";
+  const auto refusal = [&](std::vector<std::string> words) {
+    words.push_back(orders);
+    const ProcessResult result = Import(words);
+    return result.exit_code == 0 ? "" : result.output;
+  };
+  ASSERT_EQ(refusal({}), "");
+  ASSERT_EQ(refusal({}), "");
+  ASSERT_TRUE(
+      cluster_->Execute(0, "DELETE FROM shop.orders WHERE region = 'eu' AND customer = 1").ok());
+  EXPECT_THAT(refusal({}), HasSubstr("--allow-repeated-elements"));
+  EXPECT_EQ(refusal({"--allow-repeated-elements"}), "");
+  ASSERT_EQ(
+      RunProcess({BinaryPath("tholos"), "--host", cluster_->host(0), "flush", "shop"}).exit_code,
+      0);
+  ASSERT_TRUE(
+      cluster_->Execute(0, "ALTER TABLE shop.orders WITH gc_grace_seconds = 2000000000").ok());
+  // Tombstones may have been purged under the earlier grace period.
+  EXPECT_THAT(refusal({"--allow-repeated-elements"}), HasSubstr("--allow-returning-rows"));
+  EXPECT_EQ(refusal({"--allow-repeated-elements", "--allow-returning-rows"}), "");
+  ASSERT_TRUE(cluster_->Execute(0, "TRUNCATE shop.orders").ok());
+  EXPECT_EQ(refusal({}), "");
+  EXPECT_TRUE(cluster_->Execute(0, "DROP KEYSPACE shop").ok());
+}
+
 // The checks share a node, because its start can take seconds.
 TEST_F(ImportTest, KeepsOldTombstonesAndNamesWhatItLeavesOut) {
   Start(1);
   CheckItDropsNeitherMasksNorColumnsUnasked();
+  CheckItAsksWhatClientsHaveWritten();
   CheckOldTombstonesOutlastACompactionBetweenTwoImports();
   ASSERT_TRUE(cluster_->Execute(0, "DROP KEYSPACE shop").ok());
   CheckItNamesWhatItLeavesOutAndLoadsTheRest();

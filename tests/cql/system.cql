@@ -165,6 +165,7 @@ SELECT keyspace_name, table_name, comment FROM system_virtual_schema.tables WHER
 -- 'system_views' | 'sstable_tasks' | 'current sstable tasks'
 -- 'system_views' | 'statements' | 'statistics by normalized statement'
 -- 'system_views' | 'table_status' | 'size and upkeep of each table'
+-- 'system_views' | 'table_writes' | 'the tables that clients have written to'
 -- 'system_views' | 'thread_pools' | ''
 SELECT value FROM system_views.settings WHERE name = 'cluster_name';
 -- value
