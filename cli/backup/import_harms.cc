@@ -7,26 +7,27 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/view_reader.h"
-#include "data/schema/tombstone_gc.h"
 
 namespace tholos::cli {
 namespace {
 
 struct TableWrites {
   bool exist = false;
-  bool were_flushed = false;  // Only a flush or a compaction purges.
-  std::string doubt = {};     // why the cluster could not tell
+  bool were_flushed = false;     // Only a flush or a compaction purges.
+  int64_t unpurged_seconds = 0;  // No younger tombstone is gone.
+  std::string doubt = {};        // why the cluster could not tell
 };
 
 TableWrites WritesOf(Connection& connection, const data::TableSchema& table) {
   const absl::StatusOr<ViewContents> view =
-      ReadView(connection, "table_writes", "flushed",
+      ReadView(connection, "table_writes", "flushed, unpurged_seconds",
                absl::StrCat("keyspace_name = ", data::QuoteString(table.keyspace),
                             " AND table_name = ", data::QuoteString(table.name)));
-  if (!view.ok()) return {true, true, std::string(view.status().message())};
-  if (!view->warnings.empty()) return {true, true, view->warnings[0]};
+  if (!view.ok()) return {true, true, 0, std::string(view.status().message())};
+  if (!view->warnings.empty()) return {true, true, 0, view->warnings[0]};
   if (view->rows.empty()) return {};
-  return {true, view->rows[0].at("flushed").boolean()};
+  return {true, view->rows[0].at("flushed").boolean(),
+          view->rows[0].at("unpurged_seconds").bigint()};
 }
 
 }  // namespace
@@ -38,13 +39,13 @@ absl::Status CheckHarms(Connection& connection, const data::TableSchema& table,
   if (!writes.exist) return absl::OkStatus();
   std::vector<std::string> harms;
   // A deletion that is missing from the files came after their newest write.
-  const int64_t kept_seconds = data::UnpurgedSeconds(table, now_seconds);
+  const int64_t kept_seconds = writes.unpurged_seconds;
   if (!accepted.returning_rows && writes.were_flushed &&
       newest_seconds < now_seconds - kept_seconds)
     harms.push_back(absl::StrCat(
-        "It keeps tombstones for ", kept_seconds,
+        "Its tombstones can be gone after ", kept_seconds,
         " seconds, and the files are older, so rows that were deleted or have expired since can "
-        "return. Import a newer snapshot, after raising gc_grace_seconds if need be, or accept "
+        "return. Raise gc_grace_seconds and import a snapshot from after that, or accept "
         "that with --allow-returning-rows"));
   const auto has = [&table](data::TypeId id) {
     return std::ranges::any_of(table.columns, [id](const data::ColumnSchema& column) {

@@ -105,6 +105,8 @@ class JsonRows final : public RowSource {
         return absl::InvalidArgumentError(absl::StrCat(
             "the JSON key ", data::Shown(name), " names no column; ", AdviceOnUnknown(object)));
       }
+      if (!missing_[*index])
+        return absl::InvalidArgumentError("two keys name the column " + look_.columns[*index]);
       absl::StatusOr<data::Value> value = ValueOf(*index, json);
       if (!value.ok()) {
         notes_.Discard();

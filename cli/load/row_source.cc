@@ -123,8 +123,12 @@ absl::StatusOr<std::unique_ptr<RowSource>> RowSource::Open(
   if (may_be_json) {
     THOLOS_ASSIGN_OR_RETURN(is_json, IsJsonLines(input->sample(), columns > 1));
   }
-  const auto fields =
-      is_json || options.header == true ? WithTimeFields(table, input->sample(), is_json) : table;
+  // Without the option HEADER, only the first line can be one.
+  const std::string& sample = input->sample();
+  const size_t header_bytes = is_json || options.header == true ? sample.size()
+                              : options.header.has_value()      ? 0
+                                                                : sample.find_first_of("\r\n");
+  const auto fields = WithTimeFields(table, sample.substr(0, header_bytes), is_json);
   return is_json ? OpenJsonRows(std::move(input), options, fields)
                  : OpenCsvRows(std::move(input), options, fields);
 }

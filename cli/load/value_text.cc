@@ -361,7 +361,7 @@ absl::StatusOr<std::string> EncodeFormatted(TypeId type, absl::Time time, const 
 
 // For a valid timestamp as CQL writes it.
 bool HasDigitsBelowMillis(std::string_view text) {
-  const size_t point = text.find('.');
+  const size_t point = text.find_first_of(".,");
   if (point == text.npos) return false;
   const std::string_view fraction = text.substr(point + 1);
   return fraction.substr(0, fraction.find_first_not_of("0123456789")).find_first_not_of('0', 3) !=

@@ -7,6 +7,7 @@
 #include "cql/system/row_collector.h"
 #include "cql/text.h"
 #include "data/schema/stored_tables.h"
+#include "data/schema/tombstone_gc.h"
 #include "node/monitor/local_reports.h"
 
 namespace tholos::node::monitor {
@@ -234,8 +235,13 @@ cql::ClusterViewRows RowsOfReport(View view, const Report& report, Node& node,
     add_of_table(name.table, &name, {{"size_bytes", CountCell(bytes)}, {"node", address}});
   const backup::Schedule backups = backup::Schedule::Of(*node.metadata().metadata());
   for (const auto& table : report.tables) add_of_table(table.id, nullptr, CellsOf(table, backups));
-  for (const auto& [id, flushed] : report.written)
-    add_of_table(id, nullptr, {{"flushed", data::EncodeBoolean(flushed)}});
+  for (const auto& [id, flushed] : report.written) {
+    if (const auto table = node.cluster()->schema().FindTable(id); table != nullptr)
+      add_of_table(
+          id, nullptr,
+          {{"flushed", data::EncodeBoolean(flushed)},
+           {"unpurged_seconds", data::EncodeBigint(data::UnpurgedSeconds(*table, now_seconds))}});
+  }
   for (const auto& failures : report.failures) rows.push_back(CellsOf(failures));
   for (const auto& job : report.jobs) rows.push_back(CellsOf(job));
   const bool is_hour = view == View::kMetricsHistory;

@@ -131,6 +131,21 @@ def test_fields_go_by_their_names(db):
     assert db.execute("SELECT s FROM t").one()[0] == ("5003", None)
 
 
+@pytest.mark.parametrize(("cql", "value", "cause"), [
+    ("double", decimal.Decimal("1E+400"), "1E+400"), ("list<date>", "[20260102]", "no unit"), ("map<text, timestamp>", '{"a": 20260102}', "no unit"),
+    ("list<int>", [1, None], "null"), ("map<text, int>", [("a", 1), ("a", 2)], "twice")])
+def test_a_value_that_would_change_is_refused(db, cql, value, cause):
+    db.execute(f"CREATE TABLE t (k int PRIMARY KEY, v {cql})")
+    assert cause in refusals(db, pd.DataFrame({"k": [1], "v": pd.Series([value], dtype=object)}))[0]
+
+
+def test_types_that_duckdb_changes_for_arrow_are_refused(db):
+    db.execute("CREATE TABLE t (k int PRIMARY KEY, n varint, at time)")
+    for value in f"{2**128 - 1}::UHUGEINT AS n", "'01:02:03+02'::TIMETZ AS \"at\"":
+        with pytest.raises(TypeError, match="cast it to VARCHAR"):
+            db.write_arrow("t", duckdb.sql(f"SELECT 1 AS k, {value}"))
+
+
 def test_objects_of_polars_and_an_unnamed_index_of_pandas(db, tmp_path):
     db.execute(TABLE)
     db.write_arrow("t", pl.DataFrame({"k": [1], "id": [ID]}))

@@ -206,6 +206,17 @@ void ImportTest::CheckItAsksWhatClientsHaveWritten() {
   EXPECT_EQ(refusal({"--allow-repeated-elements", "--allow-returning-rows"}), "");
   ASSERT_TRUE(cluster_->Execute(0, "TRUNCATE shop.orders").ok());
   EXPECT_EQ(refusal({}), "");
+
+  // The files are from 1970, and this table has always kept its tombstones for longer.
+  for (const char* statement : {"DROP TABLE shop.orders",
+                                "CREATE TABLE shop.lz4 (k int, c int, v blob, PRIMARY KEY (k, c)) "
+                                "WITH gc_grace_seconds = 2000000000",
+                                "DELETE FROM shop.lz4 WHERE k = 1"})
+    ASSERT_TRUE(cluster_->Execute(0, statement).ok()) << statement;
+  ASSERT_EQ(
+      RunProcess({BinaryPath("tholos"), "--host", cluster_->host(0), "flush", "shop"}).exit_code,
+      0);
+  EXPECT_EQ(Import({kSamples + "oa/lz4"}).exit_code, 0);
   EXPECT_TRUE(cluster_->Execute(0, "DROP KEYSPACE shop").ok());
 }
 

@@ -60,6 +60,10 @@ def composed(parts: Sequence[Any], of: api.Type) -> Any:
     kinds = set(map(type, parts))
     if ValueError in kinds:
         return next(part for part in parts if isinstance(part, ValueError))
+    if type(None) in kinds and of.id not in (TUPLE, USER_TYPE):
+        return ValueError("a collection cannot hold a null")
+    if of.id == MAP and not of.arguments[0].arguments and len(set(map(repr, parts[::2]))) < len(parts) // 2:
+        return ValueError("a key of the map comes twice")
     if Text not in kinds and Literal not in kinds:
         return list(zip(parts[::2], parts[1::2], strict=True)) if of.id == MAP else parts
     try:

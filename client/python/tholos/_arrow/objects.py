@@ -18,7 +18,7 @@ import pyarrow as pa
 from .._values import LIST, MAP, SET, USER_TYPE, VECTOR, Duration, Row, Special
 from ..v1 import tholos_pb2 as api
 from .arrays import BIGINT, DECIMAL, DURATION, FLOATS, TIME, TUPLE
-from .literals import composed
+from .literals import Text, composed
 from .values import duration_of, entry_type, places_of_fields, values_of
 
 
@@ -60,6 +60,8 @@ def values_of_one_kind(objects: Sequence[Any], of: api.Type) -> list[Any]:
         return [composed(row, of) for row in fields_of(objects, of)]
     if isinstance(first, Decimal) and of.id == DECIMAL:
         return [None if each.is_nan() else each for each in objects]
+    if isinstance(first, Decimal) and of.id in FLOATS:  # Python would make infinity of one that is too large.
+        return [None if each.is_nan() else Text(each) for each in objects]
     if isinstance(first, Special) or (of.id == TIME and isinstance(first, dt.time)) or (of.id == DURATION and isinstance(first, Duration)):
         return list(objects)
     if isinstance(first, Mapping) and of.id == DURATION:

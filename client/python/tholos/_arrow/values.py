@@ -13,13 +13,14 @@ import pyarrow.compute as pc
 
 from .._values import LIST, MAP, SET, USER_TYPE, VECTOR, Duration, name_for
 from ..v1 import tholos_pb2 as api
-from .arrays import BIGINT, DATE, DECIMAL, DURATION, INTEGERS, TEXTS, TIME, TIMESTAMP, TUPLE, UUIDS, has_type
+from .arrays import BIGINT, DATE, DECIMAL, DURATION, FLOATS, INTEGERS, TEXTS, TIME, TIMESTAMP, TUPLE, UUIDS, has_type
 from .literals import Text, composed
 
 NANOSECONDS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "day": 86_400 * 10**9}
 LISTS = (pa.MapType, pa.ListType, pa.LargeListType, pa.FixedSizeListType, pa.ListViewType, pa.LargeListViewType)
 MANTISSA_BITS = {16: 11, 32: 24, 64: 53}
 NUMBER, BELOW_A_MILLISECOND = re.compile(r"\s*[-+]?\d+\s*"), re.compile(r":\d+[.,]\d{3}0*[1-9]")
+BARE_NUMBER = re.compile(r"(?:[,(\[{]|: )\s*(\d{5,})\s*[,:)\]}]")
 
 
 def without_wrapping(of: pa.DataType) -> pa.DataType:
@@ -49,6 +50,8 @@ def literal(text: str, of: api.Type) -> Text | ValueError:
         return ValueError("a blank string is no value of this type: make it null first")
     if of.id in (DATE, TIME, TIMESTAMP) and NUMBER.fullmatch(text):
         return ValueError(f"the number {text.strip()[:30]} has no unit: convert it to a date or time first")
+    if has_type(of, DATE, TIME, TIMESTAMP) and not has_type(of, DECIMAL, *INTEGERS, *FLOATS) and (found := BARE_NUMBER.search(text)):
+        return ValueError(f"the number {found[1][:30]} has no unit: convert it to a date or time first")
     if has_type(of, TIMESTAMP) and BELOW_A_MILLISECOND.search(text):
         return ValueError("the value has digits below a millisecond: round it first")
     return Text(text)

@@ -29,6 +29,7 @@ from .values import values_of, without_wrapping
 
 ROWS_AT_ONCE = 1024  # that are Python's objects
 UNNAMED_INDEX = re.compile(r"__index_level_\d+__")  # as pandas saves it
+CHANGED_BY_DUCKDB = re.compile(r"\b(UHUGEINT|BIGNUM|TIME WITH TIME ZONE)\b")
 
 
 class Statements:
@@ -113,6 +114,10 @@ def source_of(data: Any, closing: contextlib.ExitStack) -> Source | None:
     if (polars := sys.modules.get("polars")) and isinstance(data, polars.DataFrame) and polars.Object in data.dtypes:
         # Arrow would get the addresses of these objects.
         return Source(data.columns, [[series.to_list() if series.dtype == polars.Object else series.to_arrow() for series in data]])
+    if (duckdb := sys.modules.get("duckdb")) and isinstance(data, duckdb.DuckDBPyRelation):
+        for name, of in zip(data.columns, map(str, data.types), strict=True):
+            if found := CHANGED_BY_DUCKDB.search(of):
+                raise TypeError(f"column {name} has the type {found[0]}, whose values DuckDB changes for Arrow: cast it to VARCHAR")
     if isinstance(data, pa.RecordBatchReader):
         return source_of_batches(data.schema, data)
     if hasattr(data, "__arrow_c_stream__") and type(data).__name__ != "Series":
