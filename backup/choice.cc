@@ -38,11 +38,12 @@ Task<absl::StatusOr<std::vector<Candidate>>> FindCandidates(Store& store,
   bool has_partial = false;
   for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
     auto backup = co_await ReadBackup(store, *id);
-    if (absl::IsNotFound(backup.status()) || (absl::IsDataLoss(backup.status()) && !found.empty()))
-      continue;
-    if (absl::IsDataLoss(backup.status()))
-      co_return absl::DataLossError(MessageOf(backup.status()) +
-                                    ". Choose another backup with --backup");
+    const bool is_unreadable =
+        absl::IsDataLoss(backup.status()) || LacksItsKey(store, backup.status());
+    if (absl::IsNotFound(backup.status()) || (is_unreadable && !found.empty())) continue;
+    if (is_unreadable)
+      co_return absl::Status(backup.status().code(),
+                             MessageOf(backup.status()) + ". Choose another backup with --backup");
     if (!backup.ok()) co_return backup.status();
     THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
     has_partial = has_partial || backup->partial;

@@ -62,7 +62,7 @@ class BackupAttempt {
     job_.phase = "sending files";
     THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());
     THOLOS_CO_RETURN_IF_ERROR(co_await Upload());
-    THOLOS_CO_RETURN_IF_ERROR(co_await WarnOfPlainObjects());
+    THOLOS_CO_RETURN_IF_ERROR(co_await CheckAllIsEncrypted());
     if (snapshot_.may_have_transactions) co_await ShipLogs();
     const absl::Status covered = snapshot_.CheckCoverage();
     if (job_.stop) co_return absl::CancelledError("the backup was stopped");
@@ -117,9 +117,13 @@ class BackupAttempt {
     }
     for (const std::string& id : ids) {
       const auto other = co_await ReadBackup(store_, id);
-      if (MayPass(other.status()) || encryption::IsMissingKey(other.status()))
+      // Its key may come back, and then it must count as older. No cluster takes a backup every second.
+      if (LacksItsKey(store_, other.status())) {
+        sequence_ = std::max<uint64_t>(sequence_, context_.NowMicros() / 1'000'000);
+      } else if (MayPass(other.status()) || encryption::IsMissingKey(other.status())) {
         co_return other.status();
-      // A manifest that cannot be read is never chosen, so its number does not matter.
+      }
+      // A damaged manifest is never chosen, so its number does not matter.
       if (other.ok()) sequence_ = std::max(sequence_, other->sequence() + 1);
     }
     co_return absl::OkStatus();
@@ -223,7 +227,8 @@ class BackupAttempt {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> WarnOfPlainObjects() {
+  // A node of release 0.6 without a key does not know that the cluster encrypts.
+  Task<absl::Status> CheckAllIsEncrypted() {
     if (store_.encryption() == Store::Encryption::kAfterUpgrade)
       job_.Say("warning: this backup is not encrypted, because the upgrade is not final");
     if (store_.encryption() != Store::Encryption::kOn) co_return absl::OkStatus();
@@ -231,11 +236,11 @@ class BackupAttempt {
     const auto is_plain = [](const StoredObject& each) {
       return !each.encrypted && each.key.ends_with(".sst");
     };
-    if (std::ranges::any_of(sent, is_plain))
-      job_.Say(
-          "warning: nodes without the setting master_key have sent their files in clear. A restore "
-          "of this backup needs --allow-unencrypted");
-    co_return absl::OkStatus();
+    if (std::ranges::none_of(sent, is_plain)) co_return absl::OkStatus();
+    for (const StoredObject& each : sent)
+      if (is_plain(each)) THOLOS_CO_RETURN_IF_ERROR((co_await store_.Erase(each.key)).status());
+    co_return absl::FailedPreconditionError(
+        "some nodes lack the setting master_key, and cannot encrypt their files");
   }
 
   BackupManifest MakeManifest() const {

@@ -42,13 +42,6 @@ bool HoldsData(std::string_view key) {
   return !key.starts_with("pending/") && !key.ends_with("/stream") && !key.ends_with(".pruned");
 }
 
-// The node that coordinates a backup chooses the key of its SSTables. Others may have another newest one during a rotation.
-std::optional<encryption::KeyId> KeyInName(std::string_view key) {
-  if (!key.ends_with(".sst")) return std::nullopt;
-  key.remove_suffix(std::string_view(".sst").size());
-  return encryption::ParseKeyId(key.substr(key.rfind('.') + 1));
-}
-
 std::string AssociatedData(std::string_view header, uint64_t chunk, std::string_view key) {
   std::string data(header);
   base::PutFixed64(&data, chunk);
@@ -62,6 +55,13 @@ struct SealedBytes {
 };
 
 }  // namespace
+
+// The node that coordinates a backup chooses the key of its SSTables. Others may have another newest one during a rotation.
+std::optional<encryption::KeyId> KeyInName(std::string_view key) {
+  if (!key.ends_with(".sst")) return std::nullopt;
+  key.remove_suffix(std::string_view(".sst").size());
+  return encryption::ParseKeyId(key.substr(key.rfind('.') + 1));
+}
 
 class EncryptedStores::Handle final : public Store {
  public:
@@ -82,6 +82,7 @@ class EncryptedStores::Handle final : public Store {
   }
 
   Task<absl::Status> Put(std::string key, std::string_view bytes) override {
+    if (HoldsData(key)) THOLOS_CO_RETURN_IF_ERROR(CheckMayWrite());
     if (!encrypts_ || !HoldsData(key)) co_return co_await inner_->Put(std::move(key), bytes);
     THOLOS_CO_ASSIGN_OR_RETURN(const SealedBytes sealed,
                                co_await Seal(key, bytes.size(), 0, bytes));
@@ -121,11 +122,20 @@ class EncryptedStores::Handle final : public Store {
     co_return co_await inner_->Remove(Suffixed(key));
   }
 
+  Task<absl::StatusOr<std::string>> Erase(std::string key) override {
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string left, co_await inner_->Erase(key));
+    if (!key_.has_value() || !HoldsData(key)) co_return left;
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string left_encrypted,
+                               co_await inner_->Erase(Suffixed(key)));
+    co_return left_encrypted.empty() ? left : left_encrypted;
+  }
+
   Task<absl::StatusOr<MultipartUpload>> BeginParts(std::string key) override {
     return inner_->BeginParts(encrypts_ ? Suffixed(key) : std::move(key));
   }
   Task<absl::StatusOr<std::string>> PutPart(MultipartUpload upload, uint32_t number,
                                             uint64_t offset, std::string_view bytes) override {
+    THOLOS_CO_RETURN_IF_ERROR(CheckMayWrite());
     if (!encrypts_) co_return co_await inner_->PutPart(std::move(upload), number, offset, bytes);
     const uint64_t end = offset + bytes.size();
     THOLOS_CHECK(offset % kChunkPlainBytes == 0 &&
@@ -155,6 +165,13 @@ class EncryptedStores::Handle final : public Store {
     encryption::DerivedKey key = {};
     uint64_t object_bytes = 0;
   };
+
+  absl::Status CheckMayWrite() const {
+    if (encrypts_ || !all_.must_encrypt_()) return absl::OkStatus();
+    if (key_.has_value()) return absl::AbortedError("the cluster has just begun to encrypt");
+    return absl::FailedPreconditionError(
+        "the cluster encrypts its backups and logs, and this node lacks the setting master_key");
+  }
 
   static std::string Suffixed(std::string_view key) { return base::StrCat(key, kEncryptedSuffix); }
   absl::Status Damaged(std::string_view key, std::string_view how) const {

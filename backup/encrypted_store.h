@@ -22,13 +22,21 @@ inline constexpr uint64_t kChunkPlainBytes = (64 << 10) - 64;
 // A store that is opened with the result takes plain objects for damaged, because anybody could have written them.
 std::string AuthenticatedLocation(std::string_view location);
 
+// The master key that the name of an SSTable's object has.
+std::optional<encryption::KeyId> KeyInName(std::string_view key);
+
 class EncryptedStores final : public Stores {
  public:
   // The references outlive it. Without keys it writes plain objects, and refuses to read encrypted ones. `may_encrypt` is asked from
-  // any thread when a store is opened.
-  EncryptedStores(Stores& stores, base::Random& random, const encryption::Keyring& keyring,
-                  std::function<bool()> may_encrypt)
-      : stores_(stores), random_(random), keyring_(keyring), may_encrypt_(std::move(may_encrypt)) {}
+  // any thread when a store is opened, and `must_encrypt` before each plain object with data.
+  EncryptedStores(
+      Stores& stores, base::Random& random, const encryption::Keyring& keyring,
+      std::function<bool()> may_encrypt, std::function<bool()> must_encrypt = [] { return false; })
+      : stores_(stores),
+        random_(random),
+        keyring_(keyring),
+        may_encrypt_(std::move(may_encrypt)),
+        must_encrypt_(std::move(must_encrypt)) {}
 
   absl::StatusOr<std::unique_ptr<Store>> Open(const std::string& location,
                                               const std::atomic<bool>& stop) override;
@@ -42,6 +50,7 @@ class EncryptedStores final : public Stores {
   base::Random& random_;
   const encryption::Keyring& keyring_;
   const std::function<bool()> may_encrypt_;
+  const std::function<bool()> must_encrypt_;
   mutable base::Mutex mutex_;
   std::set<encryption::KeyId> keys_read_ ABSL_GUARDED_BY(mutex_);
 };

@@ -19,12 +19,14 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
+#include "backup/encrypted_store.h"
 #include "backup/log_index.h"
 #include "backup/repository.h"
 #include "backup/retention.h"
 #include "backup/schedule.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "base/words.h"
 
 namespace tholos::backup {
 namespace {
@@ -44,11 +46,17 @@ struct References {
   // The logs of a stream are needed from this time on.
   std::map<std::string, int64_t> logs_from;
   std::set<std::string> outdated;  // These backups need no logs.
+  // The manifests of these backups cannot be read. All their SSTables have the missing key in their names.
+  std::map<encryption::KeyId, std::set<std::string>> by_missing_key;
 
   bool IsPending(const std::string& key) const {
     return prefixes.contains(key.substr(0, key.rfind('/') + 1));
   }
-  bool Has(const std::string& key) const { return keys.contains(key) || IsPending(key); }
+  bool Has(const std::string& key) const {
+    const std::optional<encryption::KeyId> master = KeyInName(key);
+    return keys.contains(key) || IsPending(key) ||
+           (master.has_value() && by_missing_key.contains(*master));
+  }
   void Add(const BackupManifest& backup) {
     ids.insert(backup.id);
     for (const TableBackup& table : backup.tables)
@@ -71,7 +79,7 @@ Task<absl::StatusOr<Retention>> ChooseExpired(Store& store, const PruneOptions& 
   for (const std::string& id : ids) {
     if (absl::c_linear_search(options.ids, id)) continue;
     auto backup = co_await ReadBackup(store, id);
-    if (absl::IsNotFound(backup.status())) continue;
+    if (absl::IsNotFound(backup.status()) || LacksItsKey(store, backup.status())) continue;
     if (!backup.ok()) co_return base::Annotated("nothing was pruned", backup.status());
     THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
     BackupSummary& summary =
@@ -148,6 +156,12 @@ Task<absl::Status> AddManifests(Store& store, std::vector<std::string> ignored, 
     const auto backup = co_await ReadBackup(store, id);
     if (backup.ok()) references->Add(*backup);
     if (backup.ok() || absl::IsNotFound(backup.status())) continue;
+    if (LacksItsKey(store, backup.status())) {
+      if (!must_know_all) continue;
+      references->ids.insert(id);
+      references->by_missing_key[encryption::MissingKeyOf(backup.status()).value_or(0)].insert(id);
+      continue;
+    }
     if (must_know_all || !absl::IsDataLoss(backup.status())) co_return backup.status();
   }
   co_return absl::OkStatus();
@@ -172,11 +186,43 @@ Task<absl::Status> AddAll(Store& store, const PruneOptions& options,
   co_return absl::AbortedError("another prune is removing backups; try again later");
 }
 
+Task<absl::Status> EraseObject(Store& store, std::string key, Pruned* pruned) {
+  THOLOS_CO_ASSIGN_OR_RETURN(std::string why, co_await store.Erase(std::move(key)));
+  if (!why.empty() && pruned->hidden++ == 0) pruned->why_hidden = std::move(why);
+  co_return absl::OkStatus();
+}
+
+// A backup's id begins with its time. A name that does not counts as very old.
+int64_t MicrosOfId(const std::string& id) {
+  absl::Time time;
+  return absl::ParseTime("%E4Y%m%dT%H%M%E*SZ", id.substr(0, id.find('-')), &time, nullptr)
+             ? absl::ToUnixMicros(time)
+             : 0;
+}
+
+// Nothing tells whose they are, or what is in them. Their logs stay too, unless a later backup covers the whole span that is kept.
+void KeepBackupsWithoutKey(const PruneOptions& options, References* references, Pruned* pruned) {
+  int64_t covered_from = 0;
+  for (const auto& [stream, micros] : references->logs_from)
+    if (micros < options.before_micros) covered_from = std::max(covered_from, micros);
+  for (const auto& [key, ids] : references->by_missing_key) {
+    for (const std::string& id : ids) {
+      pruned->notes.push_back(base::StrCat(
+          "note: the backup ", id, " stays, because its master key ", encryption::ShowKeyId(key),
+          " is not in the key file. `tholos backup prune ", id, "` removes it"));
+      if (MicrosOfId(id) < covered_from) continue;
+      int64_t& of_all_streams = references->logs_from.try_emplace("", MicrosOfId(id)).first->second;
+      of_all_streams = std::min(of_all_streams, MicrosOfId(id));
+    }
+  }
+}
+
 Task<absl::Status> RemoveObject(Store& store, StoredObject object, const PruneOptions& options,
                                 Pruned* pruned) {
   ++pruned->objects;
   pruned->bytes += object.bytes;
-  co_return options.plan_only ? absl::OkStatus() : co_await store.Remove(std::move(object.key));
+  co_return options.plan_only ? absl::OkStatus()
+                              : co_await EraseObject(store, std::move(object.key), pruned);
 }
 
 // A day of logs stays in any case, for a backup that is about to begin and for clocks that are wrong.
@@ -217,6 +263,12 @@ bool IsOurDataKey(const std::string& key) {
 
 }  // namespace
 
+std::string Pruned::DescribeHidden() const {
+  return base::StrCat("the bucket has versioning, and keeps the versions of ",
+                      base::Counted(hidden, "removed object"), ": ", why_hidden,
+                      ". They stay readable until a lifecycle rule or you remove them");
+}
+
 Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(kDataPrefix));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto uploads, co_await store.ListParts(kDataPrefix));
@@ -227,12 +279,14 @@ Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
   THOLOS_CO_RETURN_IF_ERROR(
       co_await KeepLastTables(store, retention, options.plan_only, &references, &pruned));
   for (const std::string& id : pruned.ids)
-    if (!options.plan_only) THOLOS_CO_RETURN_IF_ERROR(co_await store.Remove(kManifestPrefix + id));
+    if (!options.plan_only)
+      THOLOS_CO_RETURN_IF_ERROR(co_await EraseObject(store, kManifestPrefix + id, &pruned));
   if (!options.plan_only) THOLOS_CO_RETURN_IF_ERROR(co_await RemoveAbandoned(store, options));
   int64_t pending_micros = std::numeric_limits<int64_t>::max();
   THOLOS_CO_RETURN_IF_ERROR(
       co_await AddAll(store, options, options.plan_only ? pruned.ids : std::vector<std::string>(),
                       &references, &pending_micros));
+  KeepBackupsWithoutKey(options, &references, &pruned);
   for (const StoredObject& object : objects) {
     if (IsOurDataKey(object.key) && !references.Has(object.key))
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, &pruned));

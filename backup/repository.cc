@@ -9,9 +9,35 @@
 #include "backup/schedule.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "encryption/keyring.h"
 
 namespace tholos::backup {
 namespace {
+
+// It concerns single backups, and not the location.
+bool IsProblem(const Store& store, const absl::Status& status) {
+  return IsDamage(status) || LacksItsKey(store, status);
+}
+
+// Empty unless the store encrypts.
+Task<absl::StatusOr<std::set<std::string>>> PlainObjectsOf(Store& store) {
+  std::set<std::string> keys;
+  if (store.encryption() != Store::Encryption::kOn) co_return keys;
+  for (const char* prefix : {kManifestPrefix, kDataPrefix}) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(prefix));
+    for (const StoredObject& object : objects)
+      if (!object.encrypted) keys.insert(object.key);
+  }
+  co_return keys;
+}
+
+bool HasAnyOf(const BackupManifest& backup, const std::set<std::string>& keys) {
+  const auto is_among = [&keys](const SourceFile& file) { return keys.contains(file.key); };
+  return keys.contains(kManifestPrefix + backup.id) ||
+         std::ranges::any_of(backup.tables, [&](const TableBackup& table) {
+           return std::ranges::any_of(table.files, is_among);
+         });
+}
 
 // Backups come oldest first, and each one takes over from those before it.
 Task<absl::Status> AddWindow(Store& store, const BackupManifest& backup,
@@ -92,7 +118,7 @@ class LogVerifier {
  private:
   absl::Status Count(const absl::Status& read) {
     ++result_.objects;
-    if (!IsDamage(read)) return read;
+    if (!IsProblem(store_, read)) return read;
     result_.problems.push_back(MessageOf(read));
     return absl::OkStatus();
   }
@@ -176,22 +202,40 @@ Task<absl::Status> VerifyLogs(Store& store, const LogNeeds& needs, Verification*
 
 Task<absl::StatusOr<Listing>> ListBackups(Store& store) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto plain, co_await PlainObjectsOf(store));
   Listing listing;
   std::map<base::Uuid, LogIndex> indexes;
   for (const std::string& id : ids) {
     auto backup = co_await ReadBackup(store, id);
     const absl::Status status =
         backup.ok() ? co_await AddWindow(store, *backup, indexes, &listing) : backup.status();
-    if (!status.ok() && !IsDamage(status)) co_return status;
+    if (!status.ok() && !IsProblem(store, status)) co_return status;
     if (!status.ok()) listing.problems.push_back(MessageOf(status));
     if (!backup.ok()) continue;
     THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
     BackupSummary summary{{}, ClusterKey(metadata), backup->tables.size(), backup->bytes()};
+    summary.has_plain_objects = HasAnyOf(*backup, plain);
     backup->DropContents();
     summary.manifest = *std::move(backup);
     listing.backups.push_back(std::move(summary));
   }
   co_return listing;
+}
+
+Task<absl::StatusOr<std::map<uint64_t, std::vector<std::string>>>> BackupsByMissingKey(
+    Store& store) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto manifests, co_await store.List(kManifestPrefix));
+  std::map<uint64_t, std::vector<std::string>> backups;
+  for (const StoredObject& manifest : manifests) {
+    if (!manifest.encrypted) continue;
+    const absl::Status read = (co_await store.Get(manifest.key, 0, 1)).status();
+    if (const auto key = encryption::MissingKeyOf(read)) {
+      backups[*key].push_back(manifest.key.substr(manifest.key.find('/') + 1));
+    } else if (!read.ok() && !IsDamage(read)) {
+      co_return read;
+    }
+  }
+  co_return backups;
 }
 
 Task<absl::StatusOr<Verification>> VerifyBackups(Store& store, std::vector<std::string> ids) {
@@ -206,7 +250,7 @@ Task<absl::StatusOr<Verification>> VerifyBackups(Store& store, std::vector<std::
     ++result.backups;
     const auto backup = co_await ReadBackup(store, id);
     if (!backup.ok()) {
-      if (!IsDamage(backup.status())) co_return backup.status();
+      if (!IsProblem(store, backup.status())) co_return backup.status();
       result.problems.push_back(MessageOf(backup.status()));
       continue;
     }
@@ -220,12 +264,14 @@ Task<absl::StatusOr<Verification>> VerifyBackups(Store& store, std::vector<std::
           result.bytes += file.bytes;
         }
         if (verdict->second.ok()) continue;
-        if (!IsDamage(verdict->second)) co_return verdict->second;
+        if (!IsProblem(store, verdict->second)) co_return verdict->second;
         result.problems.push_back(MessageOf(base::Annotated("backup " + id, verdict->second)));
       }
     }
   }
-  if (all) THOLOS_CO_RETURN_IF_ERROR(co_await VerifyLogs(store, needs, &result));
+  const absl::Status logs = all ? co_await VerifyLogs(store, needs, &result) : absl::OkStatus();
+  if (!logs.ok() && !LacksItsKey(store, logs)) co_return logs;
+  if (!logs.ok()) result.problems.push_back(MessageOf(logs));
   co_return result;
 }
 

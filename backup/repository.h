@@ -18,6 +18,7 @@ struct BackupSummary {
   uint64_t tables = 0;
   uint64_t bytes = 0;
   std::map<std::string, bool> has_data = {};  // by table; only for retention
+  bool has_plain_objects = false;             // although the store encrypts; only in a listing
 };
 
 struct Listing {
@@ -34,6 +35,10 @@ struct Listing {
   std::vector<std::string> problems;  // manifests that cannot be read
 };
 Task<absl::StatusOr<Listing>> ListBackups(Store& store);
+
+// The backups whose manifests the store cannot read for want of a key, the oldest first.
+Task<absl::StatusOr<std::map<uint64_t, std::vector<std::string>>>> BackupsByMissingKey(
+    Store& store);
 
 struct Verification {
   uint64_t backups = 0;
@@ -57,7 +62,11 @@ struct PruneOptions {
 };
 struct Pruned {
   std::vector<std::string> ids;
-  std::vector<std::string> notes;  // about the dropped tables that stay
+  std::vector<std::string> notes;  // about the backups that stay
+  // A bucket with versioning has only hidden so many of the objects, and this is why.
+  uint64_t hidden = 0;
+  std::string why_hidden;
+  std::string DescribeHidden() const;
   uint64_t objects = 0;
   uint64_t bytes = 0;
 };

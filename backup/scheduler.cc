@@ -174,6 +174,7 @@ Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
     co_return base::Annotated("the backup is complete, but old ones were not pruned",
                               pruned.status());
   for (const std::string& note : pruned->notes) job.Say(note);
+  if (pruned->hidden > 0) job.Say("warning: " + pruned->DescribeHidden());
   if (pruned->objects > 0)
     job.Say(base::StrCat("Pruned ", base::Counted(pruned->ids.size(), "backup"), ", ",
                          ShowBytes(pruned->bytes)));
@@ -204,7 +205,11 @@ Task<absl::Status> Service::RunSchedule(Attempts& attempts, base::Job& step) {
   }
   const bool repeats = !moved && schedule.scheduled_micros == tried.scheduled_micros &&
                        schedule.last_id == tried.last_id;
-  const bool due = schedule.IsDue(context_->NowMicros()) ||
+  const int64_t encrypted_micros = context_->cluster.metadata()->encrypted_micros;
+  const bool lacks_encrypted = !schedule.location.empty() &&
+                               schedule.last_micros < encrypted_micros &&
+                               encrypted_micros < context_->NowMicros();
+  const bool due = schedule.IsDue(context_->NowMicros()) || lacks_encrypted ||
                    (gap_after_ == schedule.last_id && !schedule.log_stream.IsNil());
   if (!due || SchedulingNode() != context_->self) co_return absl::OkStatus();
   if (context_->clock_guard.InDoubt() || (repeats && context_->clock.Now() < retry_at))

@@ -8,6 +8,7 @@
 #include "base/checksum.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "encryption/keyring.h"
 
 namespace tholos::backup {
 namespace {
@@ -32,6 +33,9 @@ class PatientStore final : public Store {
   }
   Task<absl::Status> Remove(std::string key) override {
     return Repeat([=, this] { return inner_->Remove(key); });
+  }
+  Task<absl::StatusOr<std::string>> Erase(std::string key) override {
+    return Repeat([=, this] { return inner_->Erase(key); });
   }
   Task<absl::StatusOr<MultipartUpload>> BeginParts(std::string key) override {
     return Repeat([=, this] { return inner_->BeginParts(key); });
@@ -81,6 +85,11 @@ class PatientStore final : public Store {
 
 }  // namespace
 
+Task<absl::StatusOr<std::string>> Store::Erase(std::string key) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await Remove(std::move(key)));
+  co_return std::string();
+}
+
 absl::StatusOr<std::string> CheckLocation(std::string_view location) {
   constexpr std::string_view kS3 = "s3://";
   constexpr size_t kLocationBytesMax = 512;
@@ -115,6 +124,10 @@ absl::StatusOr<std::unique_ptr<Store>> OpenPatiently(Stores& stores, const std::
 
 bool IsDamage(const absl::Status& status) {
   return absl::IsDataLoss(status) || absl::IsNotFound(status);
+}
+
+bool LacksItsKey(const Store& store, const absl::Status& status) {
+  return store.encryption() != Store::Encryption::kNoKey && encryption::IsMissingKey(status);
 }
 
 // Each request repeats the last byte of the one before, because S3 refuses a range that begins at the end of an object.

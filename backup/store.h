@@ -54,6 +54,8 @@ class Store {
   virtual Task<absl::StatusOr<std::vector<StoredObject>>> List(std::string prefix) = 0;
   // OK if there is no such object.
   virtual Task<absl::Status> Remove(std::string key) = 0;
+  // Also removes the versions that a bucket keeps of a removed object. Returns why some stay, or nothing.
+  virtual Task<absl::StatusOr<std::string>> Erase(std::string key);
 
   virtual Task<absl::StatusOr<MultipartUpload>> BeginParts(std::string key) = 0;
   // Parts are numbered from 1. Returns the part's tag for FinishParts.
@@ -94,6 +96,8 @@ absl::StatusOr<std::unique_ptr<Store>> OpenPatiently(Stores& stores, const std::
 
 // The object is missing or damaged, and trying again will not help.
 bool IsDamage(const absl::Status& status);
+// The object needs a master key that the store lacks, although it has others. That concerns only the backups with this key.
+bool LacksItsKey(const Store& store, const absl::Status& status);
 
 // A store from OpenPatiently refuses to Put more than GetWhole reads. It is S3's limit for one request.
 inline constexpr uint64_t kWholeObjectBytesMax = uint64_t{5} << 30;

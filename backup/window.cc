@@ -67,7 +67,8 @@ Task<absl::StatusOr<WindowCheck>> CheckWindow(Store& store, cluster::Metadata::P
   for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
     auto backup = co_await ReadBackup(store, *id);
     if (absl::IsNotFound(backup.status())) continue;
-    if (absl::IsDataLoss(backup.status())) co_return WindowCheck{MessageOf(backup.status()), true};
+    if (absl::IsDataLoss(backup.status()) || LacksItsKey(store, backup.status()))
+      co_return WindowCheck{MessageOf(backup.status()), true};
     if (!backup.ok()) co_return backup.status();
     if (backup->whole() && backup->log_stream == schedule.log_stream &&
         backup->began_micros < now_micros + kClockErrorMicros)

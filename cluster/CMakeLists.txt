@@ -24,6 +24,7 @@ tholos_module(cluster
     metadata.cc
     metadata_codec.cc
     metadata_intent.cc
+    metadata_keys.cc
     metadata_log.cc
     metadata_moves.cc
     metadata_removal.cc

@@ -70,8 +70,9 @@ struct MembershipOptions {
   // Later nodes wait for a RingMover to admit them. Three replicate all of the system keyspaces, so no range changes hands.
   size_t founders = 3;
   uint32_t format_level = kFormatLevel;
-  std::string rack;                   // as configured; it may be empty
-  std::optional<Access> access = {};  // Nothing: the node has no ports for clients.
+  std::string rack;                     // as configured; it may be empty
+  std::optional<Access> access = {};    // Nothing: the node has no ports for clients.
+  std::set<uint64_t> master_keys = {};  // the ids of those in its key file
 };
 
 // The node as a member, with the tokens that it has.

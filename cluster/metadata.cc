@@ -72,6 +72,7 @@ absl::Status Put(const RemoveUnattended& remove, Metadata* next) {
 
 absl::Status Put(const ChangeRoles& change, Metadata* next) { return PutRoles(change, next); }
 absl::Status Put(const SetAccess& set, Metadata* next) { return PutAccess(set, next); }
+absl::Status Put(const SetMasterKey& set, Metadata* next) { return PutMasterKey(set, next); }
 
 absl::Status Put(const SetBackups& set, Metadata* next) {
   if (next->FormatLevel() < kBackupsLevel) return Refused("finish the rolling upgrade first");

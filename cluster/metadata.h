@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -150,6 +151,9 @@ struct Metadata {
   RoleBook::Ptr roles = RoleBook::Empty();
   // What each member must demand of clients. It is empty until one demands anything.
   absl::btree_map<ring::NodeId, Access> access;
+  // The ids of the master keys that the nodes have used, the present one last. It is empty unless the cluster encrypts.
+  std::vector<uint64_t> master_keys;
+  int64_t encrypted_micros = 0;  // since when it does
 
   // A node that is no member yet must demand as much as any.
   Access AccessOf(const ring::NodeId& id) const;
@@ -305,10 +309,16 @@ struct SetAccess {
   Access access = Access::kOpen;
   std::optional<ring::NodeId> node;
 };
-using Change =
-    std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
-                 CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse, SetBackups,
-                 StoreSettings, SetWeight, GiveWay, RemoveUnattended, ChangeRoles, SetAccess>;
+inline constexpr uint32_t kMasterKeysLevel = 14;
+// With a key, new nodes need that one from now on. Without, they need none.
+struct SetMasterKey {
+  std::optional<uint64_t> key;
+  int64_t micros = 0;
+};
+using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
+                            CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse,
+                            SetBackups, StoreSettings, SetWeight, GiveWay, RemoveUnattended,
+                            ChangeRoles, SetAccess, SetMasterKey>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {
@@ -351,6 +361,10 @@ absl::Status PutAccess(const SetAccess& set, Metadata* next);
 void FitAccessToMembers(Metadata* next);
 // kFailedPrecondition says what to do if a node with these settings would open the cluster.
 absl::Status CheckAccess(const Metadata& now, const ring::NodeId& id, Access configured);
+// What Apply does for encryption (metadata_keys.cc).
+absl::Status PutMasterKey(const SetMasterKey& set, Metadata* next);
+// kFailedPrecondition says what to do if a new node with these keys could not encrypt as the cluster does.
+absl::Status CheckMasterKey(const Metadata& now, const std::set<uint64_t>& keys);
 // The keyspaces of both whose replication differs, with that of `before`.
 std::map<std::string, std::map<std::string, std::string>> ReplicationChanged(
     const data::Schema& before, const data::Schema& next);

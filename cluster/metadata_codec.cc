@@ -44,6 +44,7 @@ enum class ChangeKind : uint8_t {
   kRemoveUnattended = 22,
   kChangeRoles = 23,  // from here on since format level 14
   kSetAccess = 24,
+  kSetMasterKey = 25,
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -320,6 +321,18 @@ void TakeRolesAndAccess(base::Reader* in, Metadata* value) {
   value->roles = std::make_shared<const RoleBook>(TakeRoleBook(in));
 }
 
+void PutMasterKeys(std::string* out, const Metadata& value) {
+  base::PutSignedVarint(out, value.encrypted_micros);
+  base::PutVarint(out, value.master_keys.size());
+  for (const uint64_t key : value.master_keys) base::PutFixed64(out, key);
+}
+
+void TakeMasterKeys(base::Reader* in, Metadata* value) {
+  value->encrypted_micros = in->SignedVarint();
+  value->master_keys.resize(in->Count(8));
+  for (uint64_t& key : value->master_keys) key = in->Fixed64();
+}
+
 struct Encoder {
   std::string* out;
   void Begin(ChangeKind kind) const { base::PutU8(out, static_cast<uint8_t>(kind)); }
@@ -438,6 +451,12 @@ struct Encoder {
     base::PutU8(out, static_cast<uint8_t>(set.access));
     if (set.node.has_value()) base::PutUuid(out, *set.node);
   }
+  void operator()(const SetMasterKey& set) const {
+    Begin(ChangeKind::kSetMasterKey);
+    base::PutSignedVarint(out, set.micros);
+    base::PutVarint(out, set.key.has_value() ? 1 : 0);
+    if (set.key.has_value()) base::PutFixed64(out, *set.key);
+  }
 };
 
 Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
@@ -526,6 +545,10 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
     case ChangeKind::kSetAccess:
       return SetAccess{TakeAccess(in),
                        in->AtEnd() ? std::nullopt : std::optional(base::TakeUuid(in))};
+    case ChangeKind::kSetMasterKey: {
+      const int64_t micros = in->SignedVarint();
+      return SetMasterKey{in->Varint() == 0 ? std::nullopt : std::optional(in->Fixed64()), micros};
+    }
   }
   *status = absl::UnimplementedError(base::StrCat("an entry of kind ", static_cast<int>(kind),
                                                   ", which only a newer release knows"));
@@ -571,7 +594,7 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_roles = roles->epoch != 0 || !access.empty();
+  const bool of_roles = roles->epoch != 0 || !access.empty() || !master_keys.empty();
   const bool of_intent = of_roles || HasIntent(*this);
   const bool of_backups = of_intent || !backups.empty() || type_history != nullptr;
   const bool of_recovery = of_backups || !acquisitions->empty() || !unstreamed.empty() ||
@@ -593,6 +616,7 @@ std::string Metadata::Encode() const {
   }
   if (of_intent) PutIntent(&out, *this);
   if (of_roles) PutRolesAndAccess(&out, *this);
+  if (!master_keys.empty()) PutMasterKeys(&out, *this);
   return out;
 }
 
@@ -625,6 +649,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
   if (in.ok() && !in.AtEnd()) value.type_history = data::TypeHistory::TakeFrom(&in);
   if (in.ok() && !in.AtEnd()) TakeIntent(&in, &value);
   if (in.ok() && !in.AtEnd()) TakeRolesAndAccess(&in, &value);
+  if (in.ok() && !in.AtEnd()) TakeMasterKeys(&in, &value);
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

@@ -144,7 +144,8 @@ std::vector<Change> EveryKind() {
           Leave{MemberAt(4, "d").node.id, true, true},
           Received{9, MemberAt(4, "d").node.id},
           Settle{9},
-          CancelRingChange{9}};
+          CancelRingChange{9},
+          SetMasterKey{7, 12}};
 }
 
 TEST(MetadataCodec, EntriesAndValuesComeBack) {

@@ -48,6 +48,8 @@ class Database::Impl {
   absl::Status Open();
   void Close();
   struct Reencryption {};
+  // Blocks. It does nothing without a key file.
+  absl::Status ReadKeys() const;
   absl::StatusOr<std::unique_ptr<client::Watcher>> Watch(client::Statement statement,
                                                          client::WatchOptions options) {
     return watchers_->Open(ToWatchRequest(std::move(statement), std::move(options)));
@@ -107,6 +109,7 @@ class Database::Impl {
   base::RealFileSystem files_;
   base::Log& log_;
   Alone transport_;
+  std::shared_ptr<encryption::Keyring> keyring_;
   std::unique_ptr<node::Node> node_;
   std::shared_ptr<Watchers> watchers_;
   std::atomic<uint32_t> next_shard_ = 0;
@@ -133,11 +136,10 @@ absl::Status Database::Impl::Open() {
   options.memory_shared = shares.memory_shared;
   // It owns all tokens, so plain slices are even.
   options.sharding_bits = 0;
-  if (const std::string& path = options_.master_key; !path.empty()) {
+  if (!options_.master_key.empty()) {
     options.keyring = std::make_shared<encryption::Keyring>();
-    THOLOS_ASSIGN_OR_RETURN(const std::string text, encryption::ReadKeyFile(path));
-    THOLOS_RETURN_IF_ERROR(
-        encryption::LoadKeys(text, path, /*unwrap=*/nullptr, options.keyring.get()));
+    keyring_ = options.keyring;
+    THOLOS_RETURN_IF_ERROR(ReadKeys());
   }
   auto node = base::BlockOn(
       executor_->shard(0),
@@ -237,6 +239,12 @@ base::Task<Answer> Database::Impl::Run(client::Batch batch) {
   co_return ToResult(*std::move(result));
 }
 
+absl::Status Database::Impl::ReadKeys() const {
+  if (keyring_ == nullptr) return absl::OkStatus();
+  THOLOS_ASSIGN_OR_RETURN(const std::string text, encryption::ReadKeyFile(options_.master_key));
+  return encryption::LoadKeys(text, options_.master_key, /*unwrap=*/nullptr, keyring_.get());
+}
+
 base::Task<Answer> Database::Impl::Run(Reencryption /*unused*/) {
   using Work = node::Encryption::Work;
   co_await base::SwitchTo(executor_->shard(0));
@@ -284,7 +292,10 @@ absl::StatusOr<std::unique_ptr<client::Watcher>> Database::Watch(client::Stateme
                                                                  client::WatchOptions options) {
   return impl_->Watch(std::move(statement), std::move(options));
 }
-absl::Status Database::Reencrypt() { return impl_->Start(Impl::Reencryption()).Get().status(); }
+absl::Status Database::Reencrypt() {
+  THOLOS_RETURN_IF_ERROR(impl_->ReadKeys());
+  return impl_->Start(Impl::Reencryption()).Get().status();
+}
 void Database::Close() { impl_->Close(); }
 
 }  // namespace tholos::embedded

@@ -62,7 +62,7 @@ class Database {
   absl::StatusOr<std::unique_ptr<client::Watcher>> Watch(client::Statement statement,
                                                          client::WatchOptions options = {});
 
-  // Rewrites the files that are plain or under an old master key, and blocks until that is done.
+  // Reads the key file again, rewrites the files that are plain or under an old master key, and blocks until that is done.
   absl::Status Reencrypt();
 
   // Waits for what is under way and closes the files. Nothing is lost without it: the next Open

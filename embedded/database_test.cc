@@ -108,7 +108,14 @@ TEST_F(EmbeddedDatabase, EncryptsItsFilesWithAMasterKey) {
       Database::Open({.directory = directory_, .keyspace = "shop", .master_key = key_file}).value();
   ASSERT_TRUE(Run("INSERT INTO goods (shelf, id, name) VALUES (1, 2, 'afterwards')").ok());
   EXPECT_FALSE(is_in_clear("afterwards"));
+  std::filesystem::remove(key_file);
+  std::ofstream(key_file) << encryption::FormatKeyFile(
+      {encryption::KeyLine::Plain(std::string(32, 'n'))});
+  std::filesystem::permissions(key_file, std::filesystem::perms::owner_read);
   EXPECT_EQ(database_->Reencrypt(), absl::OkStatus());
+  database_.reset();
+  database_ =
+      Database::Open({.directory = directory_, .keyspace = "shop", .master_key = key_file}).value();
   EXPECT_THAT(Names(), ElementsAre("earlier", "afterwards"));
   database_.reset();
   EXPECT_FALSE(is_in_clear("earlier"));

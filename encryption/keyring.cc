@@ -1,5 +1,6 @@
 #include "encryption/keyring.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "base/strings.h"
@@ -8,8 +9,9 @@ namespace tholos::encryption {
 
 constexpr char kMissingKeyPayload[] = "tholos/missing-key";
 
-bool IsMissingKey(const absl::Status& error) {
-  return error.GetPayload(kMissingKeyPayload).has_value();
+std::optional<KeyId> MissingKeyOf(const absl::Status& error) {
+  const auto payload = error.GetPayload(kMissingKeyPayload);
+  return payload.has_value() ? ParseKeyId(std::string(*payload)) : std::nullopt;
 }
 
 KeyId IdOfKey(std::string_view master_key) {
@@ -44,6 +46,15 @@ std::set<KeyId> Keyring::listed() const {
   return {listed_.begin(), listed_.end()};
 }
 
+std::vector<std::string> Keyring::All() const {
+  const base::MutexLock lock(&mutex_);
+  std::vector<std::string> keys;
+  for (const auto& [id, key] : keys_)
+    if (std::ranges::count(listed_, id) == 0) keys.push_back(key);
+  for (const KeyId id : listed_) keys.push_back(keys_.at(id));
+  return keys;
+}
+
 std::optional<std::string> Keyring::Find(KeyId id) const {
   const base::MutexLock lock(&mutex_);
   const auto key = keys_.find(id);
@@ -58,7 +69,7 @@ absl::StatusOr<DerivedKey> Keyring::Derive(KeyId id, std::string_view salt,
                    newest().has_value() ? ", which is not in the key file"
                                         : ". The tool takes the key file with --master-key, and a "
                                           "node with the setting master_key"));
-  missing.SetPayload(kMissingKeyPayload, {});
+  missing.SetPayload(kMissingKeyPayload, absl::Cord(base::ToAbsl(ShowKeyId(id))));
   return missing;
 }
 

@@ -22,7 +22,9 @@ KeyId IdOfKey(std::string_view master_key);
 std::string ShowKeyId(KeyId id);
 std::optional<KeyId> ParseKeyId(std::string_view text);
 
-bool IsMissingKey(const absl::Status& error);
+// The key that this error of Keyring::Derive lacks, also if the error has been annotated since.
+std::optional<KeyId> MissingKeyOf(const absl::Status& error);
+inline bool IsMissingKey(const absl::Status& error) { return MissingKeyOf(error).has_value(); }
 
 // Thread-safe.
 class Keyring {
@@ -34,6 +36,8 @@ class Keyring {
   std::optional<KeyId> newest() const;
   // Those that the file has now.
   std::set<KeyId> listed() const;
+  // All that it knows. The newest is last.
+  std::vector<std::string> All() const;
   std::optional<std::string> Find(KeyId id) const;
   // kFailedPrecondition, and never kDataLoss: good data must not be taken for damaged. `what` is the file or the object.
   absl::StatusOr<DerivedKey> Derive(KeyId id, std::string_view salt, std::string_view purpose,

@@ -7,14 +7,17 @@ tholos_module(node
     disk_monitor.cc
     disk_uses.cc
     encryption.cc
+    purge/leftovers.cc
     purge/purger.cc
     purge/remains.cc
+    purge/reports.cc
     purge/steps.cc
     health/disk_health.cc
     health/disk_judge.cc
     health/format_hold.cc
     health/health.cc
     health/readiness.cc
+    health/start_check.cc
     health/stop_check.cc
     node.cc
     operator_hooks.cc
@@ -37,7 +40,7 @@ tholos_module(node
     monitor/statement_control.cc
     monitor/table_checks.cc
     monitor/view_rows.cc
-  SEEDED data_directory.cc datacenter_upkeep.cc health/disk_health.cc health/format_hold.cc health/readiness.cc monitor/monitor.cc monitor/statement_control.cc monitor/symptom_checks.cc
+  SEEDED data_directory.cc datacenter_upkeep.cc health/disk_health.cc health/format_hold.cc health/readiness.cc health/start_check.cc monitor/monitor.cc monitor/statement_control.cc monitor/symptom_checks.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable encryption data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
@@ -118,7 +121,7 @@ tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|
 # A new setting rebuilds these, so they share no translation unit with other sources.
 tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc first_superuser.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
 
-add_library(tholos_server_main OBJECT main.cc)
+add_library(tholos_server_main OBJECT main.cc next_start.cc)
 target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 tholos_release CLI11::CLI11)
 
 add_executable(tholosd no_seeded_faults.cc)

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "backup/encrypted_store.h"
+#include "backup/repository.h"
+#include "backup/schedule.h"
 #include "base/annotate.h"
 #include "base/needs_operator.h"
 #include "base/status_macros.h"
@@ -62,7 +65,8 @@ Encryption::Encryption(const NodeOptions& options, base::FileSystem& fs, base::R
   if (options.backup.stores != nullptr)
     stores_ = std::make_unique<backup::EncryptedStores>(
         *options.backup.stores, random, *keyring_,
-        [this] { return format_level_ >= kEncryptionLevel; });
+        [this] { return format_level_ >= kEncryptionLevel; },
+        [this] { return cluster_encrypts_.load(); });
   idle_.Set();
 }
 
@@ -107,7 +111,7 @@ base::Task<absl::Status> Encryption::Open() {
                           : *recorded_.begin();
     co_return key.has_value() ? MissingKey(options_.data_directory, *key, false) : absl::OkStatus();
   }
-  THOLOS_CO_RETURN_IF_ERROR(co_await CheckUnlistedKeys());
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckUnlistedKeys(keyring_->listed()));
   // A new node has no earlier release to go back to.
   THOLOS_CO_ASSIGN_OR_RETURN(const bool was_used,
                              co_await fs_.Exists(options_.data_directory + "/node.meta"));
@@ -119,13 +123,22 @@ base::Task<absl::Status> Encryption::Open() {
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> Encryption::CheckUnlistedKeys() {
-  const std::set<KeyId> listed = keyring_->listed();
+base::Task<absl::Status> Encryption::CheckUnlistedKeys(std::set<KeyId> listed) {
   if (std::ranges::includes(listed, recorded_)) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const encryption::Survey survey, co_await Survey());
   for (const auto& [key, share] : survey.by_key)
     if (key.has_value() && !listed.contains(*key)) co_return MissingKey(share.example, *key, true);
   co_return absl::IsDataLoss(survey.unreadable) ? absl::OkStatus() : survey.unreadable;
+}
+
+base::Task<absl::Status> Encryption::CheckNextStart(std::set<KeyId> keys) {
+  if (recorded_.empty()) co_return absl::OkStatus();
+  if (keys.empty()) co_return MissingKey(options_.data_directory, *recorded_.begin(), false);
+  const absl::Status status = co_await CheckUnlistedKeys(std::move(keys));
+  if (!absl::IsFailedPrecondition(status)) co_return status;
+  co_return absl::FailedPreconditionError(base::StrCat(
+      status.message(), ". The running node still has that key: `tholos encryption rewrite` moves ",
+      "its files to the newest one, and `tholos encryption save-keys` writes its keys to a file"));
 }
 
 base::Task<absl::Status> Encryption::Prepare(uint32_t format_level) {
@@ -166,12 +179,22 @@ void Encryption::Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs) 
   node_ = &node;
   deps_ = &deps;
   jobs_ = &jobs;
-  if (files_ == nullptr) return;
-  const auto follow_level = [this](const cluster::Metadata::Ptr& now) {
+  const auto follow = [this](const cluster::Metadata::Ptr& now) {
     format_level_ = now->FormatLevel();
+    cluster_encrypts_ = !now->master_keys.empty();
   };
-  follow_level(node.metadata().metadata());
-  node.metadata().Observe(follow_level);
+  follow(node.metadata().metadata());
+  node.metadata().Observe(follow);
+  if (files_ == nullptr) return;
+  jobs.Start({.name = "encryption.cluster_key", .period = absl::Seconds(2), .at_once = true},
+             &Encryption::TellCluster, this);
+  if (stores_ != nullptr)
+    jobs.Start({.name = "encryption.backup_keys",
+                .period = absl::Seconds(5),
+                .retry = absl::Minutes(1),
+                .retry_max = absl::Hours(1),
+                .owner = base::WorkOwner::Maintenance()},
+               &Encryption::CompareWithBackups, this);
   jobs.Start({.name = "encryption.keys",
               .period = absl::Seconds(5),
               .at_once = true,
@@ -180,11 +203,10 @@ void Encryption::Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs) 
              &Encryption::FollowKeyFile, this);
 }
 
-// A file that cannot be read changes nothing, because the keyring keeps its keys.
+// A file that cannot be read changes nothing, because the keyring keeps its keys. StartCheck reports it.
 base::Task<absl::Status> Encryption::FollowKeyFile() {
   const auto turn = co_await following_.Acquire(1);
-  const absl::Status reloaded =
-      options_.reload_keys == nullptr ? absl::OkStatus() : co_await options_.reload_keys();
+  reloaded_ = options_.reload_keys == nullptr ? absl::OkStatus() : co_await options_.reload_keys();
   if (!recorded_.empty() || format_level_ >= kEncryptionLevel)
     THOLOS_CO_RETURN_IF_ERROR(co_await UseNewestKey());
   if (const std::optional<KeyId> key = files_->key(); key != key_of_open_files_) {
@@ -193,10 +215,54 @@ base::Task<absl::Status> Encryption::FollowKeyFile() {
     deps_->log.Info("node",
                     "new files are encrypted with the master key " + ShowKeyId(key.value_or(0)));
   }
-  absl::Status checked = reloaded;
-  if (checked.ok()) checked = co_await CheckUnlistedKeys();
-  if (checked.ok() && !recorded_.empty()) co_return co_await Record(keyring_->listed());
-  co_return base::Annotated("the node would fail its next start", checked);
+  const std::set<KeyId> listed = keyring_->listed();
+  if (!reloaded_.ok() || recorded_.empty() || !(co_await CheckUnlistedKeys(listed)).ok())
+    co_return absl::OkStatus();
+  co_return co_await Record(listed);
+}
+
+// A node that starts with an outdated file must not turn the record back. It speaks once for each key, or `allow-plain-nodes` could
+// not hold while it runs.
+base::Task<absl::Status> Encryption::TellCluster() {
+  const cluster::Metadata::Ptr now = node_->metadata().metadata();
+  const std::optional<KeyId> key = files_->key();
+  if (!key.has_value() || key == key_told_ || now->FormatLevel() < cluster::kMasterKeysLevel ||
+      !now->members.contains(node_->id()))
+    co_return absl::OkStatus();
+  const std::vector<KeyId>& known = now->master_keys;
+  const bool is_news =
+      known.empty() || (key_told_.has_value() ? known.back() != *key
+                                              : std::ranges::count(known, *key) == 0 &&
+                                                    keyring_->listed().contains(known.back()));
+  if (is_news)
+    THOLOS_CO_RETURN_IF_ERROR(
+        (co_await node_->metadata().Propose(cluster::SetMasterKey{key, deps_->clock.WallMicros()},
+                                            deps_->clock.Now() + absl::Seconds(5)))
+            .status());
+  key_told_ = key;
+  co_return absl::OkStatus();
+}
+
+// The keyring also has the keys that have left the file, so a store without any tells which key each backup needs.
+base::Task<absl::Status> Encryption::CompareWithBackups() {
+  const std::string location = backup::Schedule::Of(*node_->metadata().metadata()).location;
+  const std::set<KeyId> listed = keyring_->listed();
+  const std::string subject = base::StrCat(location, " ", absl::StrJoin(listed, " "));
+  if (subject == compared_ && deps_->clock.Now() < compare_at_) co_return absl::OkStatus();
+  std::map<KeyId, std::vector<std::string>> missing;
+  if (!location.empty()) {
+    const encryption::Keyring none;
+    backup::EncryptedStores keyless(*options_.backup.stores, deps_->random, none,
+                                    [] { return false; });
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto store, keyless.Open(location, stop_));
+    THOLOS_CO_ASSIGN_OR_RETURN(missing, co_await backup::BackupsByMissingKey(*store));
+    std::erase_if(missing, [&listed](const auto& each) { return listed.contains(each.first); });
+  }
+  backups_without_key_ = std::move(missing);
+  compared_ = subject;
+  compare_at_ =
+      deps_->clock.Now() + (backups_without_key_.empty() ? absl::Hours(24) : absl::Minutes(1));
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> Encryption::RenewOpenFiles(bool discard) {
@@ -239,6 +305,11 @@ base::Task<void> Encryption::RunWork() {
     absl::Status status = rewrites ? co_await Rewrite() : absl::OkStatus();
     const auto survey = co_await Survey();
     status.Update(survey.ok() ? survey->unreadable : survey.status());
+    if (rewrites && status.ok() && !reloaded_.ok())
+      status = base::Annotated(
+          "the files are rewritten, but the node would fail its next start. `tholos encryption "
+          "save-keys` writes its keys to a file",
+          reloaded_);
     status_.survey = survey.value_or(encryption::Survey());
     status_.error = status;
   }

@@ -7,9 +7,11 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/async/semaphore.h"
 #include "base/job_runner.h"
@@ -53,6 +55,14 @@ class Encryption {
   void Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs);
   void BeginStop() { stop_ = true; }
 
+  const encryption::Keyring& keyring() const { return *keyring_; }
+  // Whether a start with these keys could read the node's files. Without the setting there are none.
+  base::Task<absl::Status> CheckNextStart(std::set<encryption::KeyId> keys);
+  // By key that the key file lacks, the backups of the schedule's location that need it, as of the last look.
+  const std::map<encryption::KeyId, std::vector<std::string>>& backups_without_key() const {
+    return backups_without_key_;
+  }
+
   enum class Work : uint8_t { kNone, kSurvey, kRewrite };
   // Begins the work in the background, and waits up to two seconds for the end of all work. A rewrite ends with a survey.
   base::Task<absl::StatusOr<EncryptionStatus>> Poll(Work work);
@@ -60,10 +70,12 @@ class Encryption {
  private:
   std::string ListPath() const;
   base::Task<absl::StatusOr<std::vector<encryption::Tree>>> Trees() const;
-  base::Task<absl::Status> CheckUnlistedKeys();
+  base::Task<absl::Status> CheckUnlistedKeys(std::set<encryption::KeyId> listed);
   base::Task<absl::Status> UseNewestKey();
   base::Task<absl::Status> Record(std::set<encryption::KeyId> keys);
   base::Task<absl::Status> FollowKeyFile();
+  base::Task<absl::Status> TellCluster();
+  base::Task<absl::Status> CompareWithBackups();
   base::Task<absl::Status> RenewOpenFiles(bool discard);
   base::Task<void> RunWork();
   base::Task<absl::Status> Rewrite();
@@ -75,9 +87,15 @@ class Encryption {
   const std::shared_ptr<encryption::Keyring> keyring_;
   std::unique_ptr<encryption::EncryptedFiles> files_;  // Null: the node has no key.
   std::atomic<uint32_t> format_level_ = 0;
+  std::atomic<bool> cluster_encrypts_ = false;
   std::unique_ptr<backup::Stores> stores_;
   std::set<encryption::KeyId> recorded_;
   std::optional<encryption::KeyId> key_of_open_files_;
+  std::optional<encryption::KeyId> key_told_;  // TellCluster has dealt with it.
+  absl::Status reloaded_;                      // the last reading of the key file
+  std::map<encryption::KeyId, std::vector<std::string>> backups_without_key_;
+  std::string compared_;  // the keys and the location, at the last CompareWithBackups
+  base::MonotonicTime compare_at_;
 
   Node* node_ = nullptr;
   const NodeDeps* deps_ = nullptr;

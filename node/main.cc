@@ -55,6 +55,7 @@
 #include "node/log.h"
 #include "node/memory.h"
 #include "node/monitor/host_facts.h"
+#include "node/next_start.h"
 #include "node/node.h"
 #include "node/node_options.h"
 #include "node/process_stats.h"
@@ -404,12 +405,34 @@ std::unique_ptr<base::RealExecutor> StartExecutor(const Config& config, const ba
   return executor;
 }
 
-base::Task<absl::Status> ReloadKeys(base::BlockingPool* thread, std::string path,
-                                    std::shared_ptr<encryption::Keyring> keyring) {
-  co_return co_await thread->Run([&] { return backup::LoadKeyFile(path, keyring.get()); });
+template <typename Call>
+auto RunOnThread(base::BlockingPool* thread, Call call) -> base::Task<decltype(call())> {
+  co_return co_await thread->Run(call);
 }
 
-absl::Status Serve(const Config& config, const std::string& config_file, ProcessLog& log,
+// A key server or a file can hang, so they are read on a thread of their own. The arguments outlive the node.
+void FollowFilesOfStart(const Arguments& arguments, const Config& config,
+                        base::BlockingPool* thread, NodeOptions* options) {
+  options->reload_keys = [&config, thread, keyring = options->keyring] {
+    return RunOnThread(thread, [&config, keyring] {
+      return backup::LoadKeyFile(config.master_key, keyring.get());
+    });
+  };
+  options->hash_start_inputs = [&arguments, &config, thread] {
+    return RunOnThread(thread,
+                       [&] { return HashOfFiles({arguments.config_file, config.master_key}); });
+  };
+  // A pipe cannot be read again.
+  std::error_code ignored;
+  const bool rereads = !std::filesystem::is_other(arguments.config_file, ignored);
+  options->rehearse_start = [&arguments, &config, thread, rereads] {
+    return RunOnThread(thread, [&arguments, &config, rereads] {
+      return RehearseStart(rereads ? ReadConfig(arguments) : config);
+    });
+  };
+}
+
+absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog& log,
                    const sigset_t& signals, bool* restarts) {
   std::shared_ptr<encryption::Keyring> keyring;
   if (!config.master_key.empty()) {
@@ -444,7 +467,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   NodeOptions options = ToNodeOptions(config);
   base::BlockingPool key_thread(1);
   options.keyring = keyring;
-  options.reload_keys = std::bind_front(ReloadKeys, &key_thread, config.master_key, keyring);
+  FollowFilesOfStart(arguments, config, &key_thread, &options);
   RuntimeSettings settings(config, options, log);
   options.changed_settings = [&settings] { return settings.Changed(); };
   options.take_stored_settings = [&settings](Node& node) { return settings.TakeStored(node); };
@@ -478,7 +501,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
     facts->loopback = IsLoopback(config.listen);
     facts->asks_for_passwords = config.authenticator == "password";
     std::error_code error;  // It leaves the default path.
-    if (const auto path = std::filesystem::absolute(config_file, error); !error)
+    if (const auto path = std::filesystem::absolute(arguments.config_file, error); !error)
       facts->config_file = path;
   };
   std::shared_ptr<storage::RequestMemory> request_memory;
@@ -584,7 +607,7 @@ int Main(int argc, char** argv) {
   const auto log = MakeProcessLog(config->log_level);
   absl::Status status = CompleteAddresses(&*config);
   bool restarts = false;
-  if (status.ok()) status = Serve(*config, arguments.config_file, *log, signals, &restarts);
+  if (status.ok()) status = Serve(*config, arguments, *log, signals, &restarts);
   if (status.ok() && restarts) status = ExecuteAgain(argv);
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));

@@ -401,6 +401,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.replace = options_.replace;
   options.replace_forced = options_.replace_forced;
   options.auto_replace = options_.auto_replace;
+  options.master_keys = encryption_.keyring().listed();
   options.resolver = options_.resolver;
   options.access = options_.access;
   options.on_fatal_error = options_.on_fatal_error;
@@ -411,11 +412,10 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   const cluster::ClusterDeps deps{deps_.clock, deps_.random,  deps_.executor,  deps_.fs,
                                   deps_.log,   deps_.metrics, deps_.transport, *gossiper_,
                                   liveness_,   state_};
+  const auto set_schema = [this](const data::Schema::Ptr& now) { return engine_->SetSchema(now); };
   THOLOS_CO_ASSIGN_OR_RETURN(
       cluster_, co_await cluster::Cluster::Open(std::move(options), options_.faults, deps,
-                                                std::move(local), [this](data::Schema::Ptr schema) {
-                                                  return engine_->SetSchema(std::move(schema));
-                                                }));
+                                                std::move(local), set_schema));
   fork_check_ = std::make_unique<cluster::ForkCheck>(
       cluster::ForkCheck::Options{options_.data_directory, id_, options_.on_fatal_error,
                                   options_.faults},

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,14 @@ namespace tholos::node {
 
 class Node;
 struct HostFacts;
+
+// What a start of this node would find now (health/start_check.h).
+struct NextStart {
+  std::set<uint64_t> master_keys = {};  // the ids of those in the key file, if there is one
+  std::optional<cluster::Access> access = {};
+  std::string warning = {};  // why a later start would fail
+  absl::Duration check_again_in = absl::Hours(24);
+};
 
 struct NodeOptions {
   std::string cluster_name = "tholos";
@@ -133,6 +142,9 @@ struct NodeOptions {
   std::shared_ptr<encryption::Keyring> keyring;  // Null: nothing is encrypted.
   // Reads the key file into the keyring again. It is called on shard 0, and may be null.
   std::function<base::Task<absl::Status>()> reload_keys = nullptr;
+  // Both or neither are null. They are called on shard 0. The hash changes with the files that a start reads.
+  std::function<base::Task<absl::StatusOr<NextStart>>()> rehearse_start = nullptr;
+  std::function<base::Task<uint64_t>()> hash_start_inputs = nullptr;
 };
 
 }  // namespace tholos::node

@@ -19,6 +19,7 @@ namespace tholos::backup {
 namespace {
 
 constexpr int kThreadsMax = 8;
+constexpr size_t kRegionsMax = 64;
 
 // Empty if OpenSSL does not offer the algorithm, as with MD5 in FIPS mode.
 std::string DigestOf(const EVP_MD* algorithm, std::string_view bytes) {
@@ -41,13 +42,14 @@ std::string HmacOf(const std::string& key, const std::string& text) {
   return {digest.begin(), digest.begin() + size};
 }
 
-absl::StatusOr<Endpoint> EndpointOf(const S3Request& request) {
+absl::StatusOr<Endpoint> EndpointOf(const S3Request& request, const Route& route) {
   const std::string url = Variable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   const std::string style = absl::AsciiStrToLower(Variable({"AWS_S3_ADDRESSING_STYLE"}, "auto"));
   if (style != "auto" && style != "path" && style != "virtual")
     return absl::FailedPreconditionError("AWS_S3_ADDRESSING_STYLE is auto, path or virtual");
-  THOLOS_ASSIGN_OR_RETURN(Endpoint endpoint,
-                          ParseEndpoint(url.empty() ? AmazonHost("s3") : url, "AWS_ENDPOINT_URL"));
+  THOLOS_ASSIGN_OR_RETURN(
+      Endpoint endpoint,
+      ParseEndpoint(url.empty() ? AmazonHost("s3", route.region) : url, "AWS_ENDPOINT_URL"));
   // Amazon's certificates do not cover a bucket with dots as a host name.
   const bool as_host = style == "virtual" ||
                        (style == "auto" && url.empty() && !absl::StrContains(request.bucket, "."));
@@ -55,12 +57,12 @@ absl::StatusOr<Endpoint> EndpointOf(const S3Request& request) {
   if (!as_host) base::StrAppend(&endpoint.path, "/", request.bucket);
   if (as_host || !request.key.empty())
     base::StrAppend(&endpoint.path, "/", Escaped(request.key, /*is_path=*/true));
-  return endpoint;
+  return route.To(std::move(endpoint));
 }
 
-absl::StatusOr<HttpRequest> SignedRequest(const S3Request& request,
-                                          const Credentials& credentials) {
-  THOLOS_ASSIGN_OR_RETURN(const Endpoint at, EndpointOf(request));
+absl::StatusOr<HttpRequest> SignedRequest(const S3Request& request, const Credentials& credentials,
+                                          const Route& route) {
+  THOLOS_ASSIGN_OR_RETURN(const Endpoint at, EndpointOf(request, route));
   std::string query;
   for (const auto& [name, value] : request.query)
     base::StrAppend(&query, query.empty() ? "" : "&", name, "=", Escaped(value, /*is_path=*/false));
@@ -83,20 +85,24 @@ absl::StatusOr<HttpRequest> SignedRequest(const S3Request& request,
         Variable({"AWS_S3_SERVER_SIDE_ENCRYPTION"}, key.empty() ? "" : "aws:kms");
     http.headers["x-amz-server-side-encryption-aws-kms-key-id"] = key;
   }
-  SignForAws(credentials, "s3", at.path, query, &http);
+  SignForAws(credentials, "s3", route.region, at.path, query, &http);
   return http;
 }
 
 absl::StatusOr<S3Answer> PerformOn(CURL* curl, CredentialSource& source, const S3Request& request,
-                                   const std::atomic<bool>& stop) {
+                                   Route* route, const std::atomic<bool>& stop) {
   THOLOS_ASSIGN_OR_RETURN(const Credentials credentials, source.Get(curl, stop));
-  THOLOS_ASSIGN_OR_RETURN(const HttpRequest http, SignedRequest(request, credentials));
-  THOLOS_ASSIGN_OR_RETURN(HttpAnswer plain, PerformHttp(curl, http, stop));
+  std::string authorization;
+  const auto sign = [&](const Route& now) {
+    absl::StatusOr<HttpRequest> http = SignedRequest(request, credentials, now);
+    if (http.ok()) authorization = http->headers.at("authorization");
+    return http;
+  };
+  THOLOS_ASSIGN_OR_RETURN(HttpAnswer plain, PerformFollowing(curl, sign, route, stop));
   S3Answer answer{std::move(plain), {}};
   if (answer.http_status / 100 != 2 || request.method == "POST")
-    answer.error =
-        ParseServerError(answer.body, {http.headers.at("authorization"), credentials.token,
-                                       credentials.secret, credentials.key_id});
+    answer.error = ParseServerError(
+        answer.body, {authorization, credentials.token, credentials.secret, credentials.key_id});
   if (answer.error.code == "ExpiredToken") source.Forget();
   return answer;
 }
@@ -105,8 +111,9 @@ absl::StatusOr<S3Answer> PerformOn(CURL* curl, CredentialSource& source, const S
 
 // Signature version 4. libcurl 7.88 can sign too, but it misorders headers of which one name begins with the other, as
 // those of server-side encryption do.
-void SignForAws(const Credentials& credentials, const std::string& service, const std::string& path,
-                const std::string& query, HttpRequest* request) {
+void SignForAws(const Credentials& credentials, const std::string& service,
+                const std::string& region, const std::string& path, const std::string& query,
+                HttpRequest* request) {
   const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
   // TLS protects the body already, but only S3 accepts that.
   const std::string payload = service == "s3" && request->url.starts_with("https://")
@@ -127,7 +134,7 @@ void SignForAws(const Credentials& credentials, const std::string& service, cons
   std::string key = "AWS4" + credentials.secret;
   std::string scope;
   for (const std::string& step :
-       std::array<std::string, 4>{time.substr(0, 8), Region(), service, "aws4_request"}) {
+       std::array<std::string, 4>{time.substr(0, 8), region, service, "aws4_request"}) {
     key = HmacOf(key, step);
     base::StrAppend(&scope, scope.empty() ? "" : "/", step);
   }
@@ -156,8 +163,11 @@ absl::StatusOr<S3Answer> S3Client::Perform(const S3Request& request,
   static std::once_flag initialized;
   std::call_once(initialized, [] { curl_global_init(CURL_GLOBAL_DEFAULT); });
   CURL* curl = nullptr;
+  Route route;
   {
     const base::MutexLock lock(&mutex_);
+    if (const auto known = regions_.find(request.bucket); known != regions_.end())
+      route.region = known->second;
     if (!idle_.empty()) {
       curl = idle_.back();
       idle_.pop_back();
@@ -165,9 +175,11 @@ absl::StatusOr<S3Answer> S3Client::Perform(const S3Request& request,
   }
   if (curl == nullptr) curl = curl_easy_init();
   if (curl == nullptr) return absl::UnavailableError("libcurl could not be started");
-  absl::StatusOr<S3Answer> answer = PerformOn(curl, credentials_, request, stop);
+  absl::StatusOr<S3Answer> answer = PerformOn(curl, credentials_, request, &route, stop);
   const base::MutexLock lock(&mutex_);
   idle_.push_back(curl);
+  if (regions_.size() >= kRegionsMax) regions_.clear();
+  regions_[request.bucket] = route.region;
   return answer;
 }
 

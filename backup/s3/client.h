@@ -34,8 +34,9 @@ struct S3Answer : HttpAnswer {
 };
 
 // Adds the headers that sign a request. Its other headers include "host".
-void SignForAws(const Credentials& credentials, const std::string& service, const std::string& path,
-                const std::string& query, HttpRequest* request);
+void SignForAws(const Credentials& credentials, const std::string& service,
+                const std::string& region, const std::string& path, const std::string& query,
+                HttpRequest* request);
 
 // Thread-safe.
 class S3Client {
@@ -55,6 +56,7 @@ class S3Client {
   base::BlockingPool threads_;
   base::Mutex mutex_;
   std::vector<void*> idle_ ABSL_GUARDED_BY(mutex_);  // libcurl handles, with their connections
+  std::map<std::string, std::string> regions_ ABSL_GUARDED_BY(mutex_);  // that buckets have named
 };
 
 }  // namespace tholos::backup

@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <memory>
@@ -13,7 +14,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "base/status_macros.h"
 #include "base/strings.h"
 
 namespace tholos::backup {
@@ -37,10 +40,15 @@ struct Transfer {
     return count;
   }
   static size_t OnHeader(char* bytes, size_t, size_t count, void* self) {
-    constexpr absl::string_view kName = "etag:";
-    if (const absl::string_view line(bytes, count); absl::StartsWithIgnoreCase(line, kName))
-      static_cast<Transfer*>(self)->answer.etag =
-          std::string(absl::StripAsciiWhitespace(line.substr(kName.size())));
+    const std::pair<absl::string_view, absl::string_view> line =
+        absl::StrSplit(absl::string_view(bytes, count), absl::MaxSplits(':', 1));
+    const std::string name = absl::AsciiStrToLower(line.first);
+    const std::string value(absl::StripAsciiWhitespace(line.second));
+    HttpAnswer& answer = static_cast<Transfer*>(self)->answer;
+    if (name == "etag") answer.etag = value;
+    if (name == "location") answer.location = value;
+    if (name == "x-amz-bucket-region") answer.bucket_region = value;
+    if (name == "x-amz-delete-marker") answer.has_left_delete_marker = value == "true";
     return count;
   }
   static int OnProgress(void* self, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
@@ -141,9 +149,52 @@ absl::StatusOr<Endpoint> ParseEndpoint(std::string url, std::string_view variabl
 
 std::string Region() { return Variable({"AWS_REGION", "AWS_DEFAULT_REGION"}, "us-east-1"); }
 
-std::string AmazonHost(std::string_view service) {
-  return base::StrCat(service, ".", Region(), ".amazonaws.com",
-                      Region().starts_with("cn-") ? ".cn" : "");
+std::string AmazonHost(std::string_view service, const std::string& region) {
+  return base::StrCat(service, ".", region, ".amazonaws.com",
+                      region.starts_with("cn-") ? ".cn" : "");
+}
+
+Endpoint Route::To(Endpoint configured) const {
+  if (!redirected.has_value()) return configured;
+  return {redirected->scheme, redirected->host, redirected->port, std::move(configured.path)};
+}
+
+absl::StatusOr<HttpAnswer> PerformFollowing(
+    void* curl, absl::FunctionRef<absl::StatusOr<HttpRequest>(const Route&)> make_request,
+    Route* route, const std::atomic<bool>& stop) {
+  constexpr int kRedirectsMax = 4;
+  for (int redirects = 0;; ++redirects) {
+    THOLOS_ASSIGN_OR_RETURN(const HttpRequest request, make_request(*route));
+    THOLOS_ASSIGN_OR_RETURN(HttpAnswer answer, PerformHttp(curl, request, stop));
+    const std::string& region = answer.bucket_region;
+    const bool is_elsewhere =
+        (answer.http_status == 301 || answer.http_status == 400) && !region.empty() &&
+        region != route->region &&
+        region.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+    const bool is_redirect =
+        (answer.http_status == 307 || answer.http_status == 308) && !answer.location.empty();
+    if (!is_elsewhere && !is_redirect) return answer;
+    if (redirects == kRedirectsMax)
+      return absl::UnavailableError(request.server + " redirects in a circle");
+    if (is_elsewhere) {
+      *route = {.region = region};
+      continue;
+    }
+    THOLOS_ASSIGN_OR_RETURN(const Endpoint next,
+                            ParseEndpoint(answer.location, "a redirect of " + request.server));
+    if (request.url.starts_with("https://") && next.scheme != "https")
+      return absl::FailedPreconditionError(request.server + " redirects from https to http");
+    route->redirected = next;
+  }
+}
+
+// Throttling is 503 or 429, and for KMS 400. Vault answers 412 while a standby lags. Temporary credentials may be renewed in time.
+bool MayPassAtServer(int64_t http_status, std::string_view code) {
+  constexpr std::array<std::string_view, 7> kPassing = {
+      "RequestTimeout", "OperationAborted",          "ExpiredToken",       "IncompleteBody",
+      "BadDigest",      "XAmzContentSHA256Mismatch", "ThrottlingException"};
+  return http_status >= 500 || http_status == 429 || http_status == 408 || http_status == 412 ||
+         std::ranges::count(kPassing, code) > 0;
 }
 
 std::string Variable(std::initializer_list<const char*> names, std::string otherwise) {

@@ -4,9 +4,11 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
 namespace tholos::backup {
@@ -27,6 +29,9 @@ struct HttpAnswer {
   int64_t http_status = 0;
   std::string etag;
   std::string body;
+  std::string location = {};  // of a redirect
+  std::string bucket_region = {};
+  bool has_left_delete_marker = false;
 };
 
 // `curl` is a libcurl handle. kUnavailable: there was no answer, or no byte moved for a minute. kCancelled: `stop` was set.
@@ -41,9 +46,23 @@ struct Endpoint {
 };
 // The default scheme is https. The error names `variable`, and does not repeat the URL.
 absl::StatusOr<Endpoint> ParseEndpoint(std::string url, std::string_view variable);
-// "s3.eu-west-1.amazonaws.com"
-std::string AmazonHost(std::string_view service);
 std::string Region();
+// "s3.eu-west-1.amazonaws.com"
+std::string AmazonHost(std::string_view service, const std::string& region = Region());
+
+// S3, KMS and Vault share the policy below for redirects, throttling and server errors.
+struct Route {
+  std::string region = Region();
+  std::optional<Endpoint> redirected = {};
+  // `configured` with the server that a redirect has named.
+  Endpoint To(Endpoint configured) const;
+};
+// Makes the request anew for each server or region that an answer names, and updates `route`. It never goes from https to http.
+absl::StatusOr<HttpAnswer> PerformFollowing(
+    void* curl, absl::FunctionRef<absl::StatusOr<HttpRequest>(const Route&)> make_request,
+    Route* route, const std::atomic<bool>& stop);
+// Whether the same request may succeed after a pause. `code` is the service's name for the error.
+bool MayPassAtServer(int64_t http_status, std::string_view code);
 
 // The value of the first variable that is set.
 std::string Variable(std::initializer_list<const char*> names, std::string otherwise = "");

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "encryption/key_file.h"
 
 namespace tholos::backup {
@@ -16,6 +17,14 @@ absl::StatusOr<encryption::KeyLine> WrapKey(const std::string& source,
 absl::StatusOr<std::string> UnwrapKey(const encryption::KeyLine& line);
 
 // Reads the key file, and asks the servers for the keys that the keyring does not know yet.
-absl::Status LoadKeyFile(const std::string& path, encryption::Keyring* keyring);
+absl::Status LoadKeyFile(const std::string& path, encryption::Keyring* keyring,
+                         bool* uses_vault = nullptr);
+
+struct TokenLife {
+  absl::Duration renew_in = absl::InfiniteDuration();
+  std::string warning;  // It ends soon, and cannot be renewed beyond that.
+};
+// A token that may not look itself up has no known end.
+TokenLife RenewVaultToken();
 
 }  // namespace tholos::backup

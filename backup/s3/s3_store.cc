@@ -29,12 +29,7 @@ absl::Status StatusOfAnswer(int64_t http, const ServerError& error) {
   if (http == 404 && code != "NoSuchUpload")
     return absl::NotFoundError(base::StrCat("the object is missing (", message, ")"));
   if (http == 404 || code == "InvalidPart") return absl::AbortedError(message);
-  // Throttling is 503 SlowDown, or 429 on some servers. Temporary credentials may be renewed in time.
-  if (http >= 500 || http == 429 || http == 408 || http == 200 || code == "RequestTimeout" ||
-      code == "OperationAborted" || code == "ExpiredToken" || code == "IncompleteBody" ||
-      code == "BadDigest" || code == "XAmzContentSHA256Mismatch") {
-    return absl::UnavailableError(message);
-  }
+  if (http == 200 || MayPassAtServer(http, code)) return absl::UnavailableError(message);
   if (http == 401 || http == 403) return absl::PermissionDeniedError(message);
   const bool elsewhere = http == 301 || http == 307 || code == "AuthorizationHeaderMalformed";
   return absl::FailedPreconditionError(elsewhere ? message + "; check AWS_REGION" : message);
@@ -94,6 +89,16 @@ class S3Store final : public Store {
   Task<absl::Status> Remove(std::string key) override {
     const absl::Status status = (co_await Send({.method = "DELETE"}, std::move(key))).status();
     co_return absl::IsNotFound(status) ? absl::OkStatus() : status;
+  }
+
+  // Object Lock or a policy may protect the versions. The object is removed all the same.
+  Task<absl::StatusOr<std::string>> Erase(std::string key) override {
+    const auto removed = co_await Send({.method = "DELETE"}, key);
+    if (!removed.ok() && !absl::IsNotFound(removed.status())) co_return removed.status();
+    if (!removed.ok() || !removed->has_left_delete_marker) co_return std::string();
+    const absl::Status erased = co_await RemoveVersions(std::move(key));
+    if (absl::IsUnavailable(erased) || absl::IsCancelled(erased)) co_return erased;
+    co_return MessageOf(erased);
   }
 
   Task<absl::StatusOr<MultipartUpload>> BeginParts(std::string key) override {
@@ -157,6 +162,35 @@ class S3Store final : public Store {
 
   absl::Status Endless(const std::string& prefix) const {
     return absl::FailedPreconditionError(NameOf(prefix) + ": the server's listing does not go on");
+  }
+
+  // The delete markers go last, or a version would become the object again.
+  Task<absl::Status> RemoveVersions(std::string key) {
+    std::vector<std::string> versions;
+    std::vector<std::string> markers;
+    for (S3Request request{.query = {{"prefix", prefix_ + key}, {"versions", ""}}};;) {
+      pugi::xml_document document;
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          const pugi::xml_node page,
+          co_await Ask(request, std::nullopt, "ListVersionsResult", &document));
+      for (const pugi::xml_node entry : page.children())
+        if (entry.child_value("Key") == prefix_ + key)
+          (std::string_view(entry.name()) == "Version" ? versions : markers)
+              .emplace_back(entry.child_value("VersionId"));
+      if (!page.child("IsTruncated").text().as_bool() ||
+          page.child_value("NextKeyMarker") != prefix_ + key)
+        break;
+      request.query["key-marker"] = prefix_ + key;
+      const std::string next = page.child_value("NextVersionIdMarker");
+      if (next == std::exchange(request.query["version-id-marker"], next)) co_return Endless(key);
+    }
+    versions.insert(versions.end(), markers.begin(), markers.end());
+    for (const std::string& version : versions) {
+      const absl::Status status =
+          (co_await Send({.method = "DELETE", .query = {{"versionId", version}}}, key)).status();
+      if (!status.ok() && !absl::IsNotFound(status)) co_return status;
+    }
+    co_return absl::OkStatus();
   }
 
   // Without a key the request is for the bucket.

@@ -54,17 +54,6 @@ auto WithStore(const OfflineLocation& at, Work work, bool authenticates = false,
   return *std::move(result);
 }
 
-// `plain` gets the ids of the backups that are not encrypted, if the tool has a key.
-base::Task<absl::StatusOr<backup::Listing>> ListWithPlain(std::set<std::string>* plain,
-                                                          backup::Store& store) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto manifests, co_await store.List(backup::kManifestPrefix));
-  for (const backup::StoredObject& each : manifests) {
-    if (!each.encrypted && store.encryption() == backup::Store::Encryption::kOn)
-      plain->insert(each.key.substr(each.key.find('/') + 1));
-  }
-  co_return co_await backup::ListBackups(store);
-}
-
 std::string ContentsOf(const backup::BackupManifest& manifest) {
   return absl::StrCat(manifest.names.empty() ? "all" : absl::StrJoin(manifest.names, ","),
                       manifest.partial ? " (PARTIAL)" : "",
@@ -75,8 +64,7 @@ std::string ContentsOf(const backup::BackupManifest& manifest) {
 
 void PrintBackups(const OfflineLocation& at) {
   const std::string& location = at.location;
-  std::set<std::string> plain;
-  const backup::Listing listing = WithStore(at, std::bind_front(ListWithPlain, &plain));
+  const backup::Listing listing = WithStore(at, backup::ListBackups);
   std::vector<std::vector<std::string>> rows;
   rows.reserve(listing.backups.size());
   std::vector<std::string> backups;
@@ -84,21 +72,23 @@ void PrintBackups(const OfflineLocation& at) {
     rows.push_back(
         {each.manifest.id, each.cluster, FormatCount(each.tables), backup::ShowBytes(each.bytes),
          backup::ShowBytes(each.manifest.sent_bytes),
-         ContentsOf(each.manifest) + (plain.contains(each.manifest.id) ? " (NOT ENCRYPTED)" : "")});
+         ContentsOf(each.manifest) + (each.has_plain_objects ? " (NOT ENCRYPTED)" : "")});
     backups.push_back(JsonObject({{"id", JsonText(each.manifest.id)},
                                   {"cluster", JsonText(each.cluster)},
                                   {"tables", std::to_string(each.tables)},
                                   {"bytes", std::to_string(each.bytes)}}));
   }
   ReportJson("backups", JsonArray(backups));
-  std::cout << (rows.empty() ? "There are no backups in " + location + "\n"
-                             : RenderListing({{"Backup"},
-                                              {"Cluster"},
-                                              {"Tables", true},
-                                              {"Size", true},
-                                              {"Sent", true},
-                                              {"Contents"}},
-                                             rows));
+  std::cout << (rows.empty()
+                    ? "There are no " + std::string(listing.problems.empty() ? "" : "readable ") +
+                          "backups in " + location + "\n"
+                    : RenderListing({{"Backup"},
+                                     {"Cluster"},
+                                     {"Tables", true},
+                                     {"Size", true},
+                                     {"Sent", true},
+                                     {"Contents"}},
+                                    rows));
   const bool several = std::ranges::any_of(listing.backups, [&listing](const auto& each) {
     return each.cluster != listing.backups.front().cluster;
   });
@@ -112,7 +102,7 @@ void PrintBackups(const OfflineLocation& at) {
                   << backup::ShowTime(span.last) << ", after it was restored or imported\n";
     }
   }
-  if (!plain.empty())
+  if (std::ranges::any_of(listing.backups, &backup::BackupSummary::has_plain_objects))
     std::cout
         << "A restore that begins with a backup that is not encrypted needs --allow-unencrypted\n";
   if (!listing.problems.empty()) Fail(absl::StrJoin(listing.problems, "\n"));
@@ -158,6 +148,7 @@ void PruneLocation(const OfflineLocation& at, uint32_t keep_seconds,
             << "\n";
   if (ids.empty() && keep_seconds == 0)
     std::cout << "To remove backups, name them or give --keep\n";
+  if (pruned.hidden > 0) Fail(pruned.DescribeHidden());
 }
 
 }  // namespace tholos::cli

@@ -16,6 +16,7 @@
 #include "backup/s3/key_servers.h"
 #include "base/real/real_random.h"
 #include "base/secure_random.h"
+#include "base/words.h"
 #include "cli/json_output.h"
 #include "cli/maintenance/privacy.h"
 #include "cli/maintenance/repairer.h"
@@ -127,6 +128,47 @@ void RotateKey(const KeyArguments& arguments) {
   std::cout << "Added the master key " << id << " to " << arguments.path
             << ". Update your copy, and give every node the new file. They need no restart.\n"
             << "`tholos encryption rewrite` then moves existing files to the new key.\n";
+}
+
+// The lines of a file that exists stay as they are, and its last one stays the newest.
+void SaveKeys(const GlobalOptions& global, const KeyArguments& arguments) {
+  Connection connection(global);
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  v1::ExportKeysResponse response;
+  const grpc::Status status = connection.admin().ExportKeys(&context, {}, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  std::error_code error;
+  const bool exists = std::filesystem::exists(arguments.path, error);
+  const std::string text = exists ? OrFail(encryption::ReadKeyFile(arguments.path)) : "";
+  std::vector<encryption::KeyLine> kept;
+  if (exists) kept = OrFail(encryption::ParseKeyFile(text, arguments.path));
+  const std::string source =
+      arguments.SourceOr(exists ? kept.back().source : encryption::kPlainSource);
+  std::vector<encryption::KeyLine> lines;
+  for (const std::string& key : response.keys())
+    if (std::ranges::count(kept, encryption::IdOfKey(key), &encryption::KeyLine::id) == 0)
+      lines.push_back(CheckedLine(source, key));
+  const size_t added = lines.size();
+  lines.insert(lines.end(), kept.begin(), kept.end());
+  if (added > 0)
+    WriteKeyFile(exists ? std::filesystem::canonical(arguments.path).string() : arguments.path,
+                 lines, text);
+  ReportJson("added", std::to_string(added));
+  std::cout
+      << "Added " << base::Counted(added, "key") << " to " << arguments.path
+      << ", which now has all that the node knows. The node's user must be able to read it.\n";
+}
+
+void AllowPlainNodes(const GlobalOptions& global) {
+  Connection connection(global);
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  v1::AllowPlainNodesResponse response;
+  const grpc::Status status = connection.admin().AllowPlainNodes(&context, {}, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  std::cout << "Nodes without a key may join, and write backups in clear, until a node starts with "
+               "a key or gets a new one.\n";
 }
 
 uint64_t BytesUnder(const v1::Encryption& node,
@@ -267,6 +309,14 @@ void AddEncryption(CLI::App& app, GlobalOptions& global) {
   rotate->add_flag("--rewrap-only", arguments->rewrap_only,
                    "Adds no key, and only has the key server encrypt the keys anew");
   rotate->callback([arguments] { RotateKey(*arguments); });
+  AddKeyCommand(*parent, "save-keys",
+                "Adds the keys in a running node's memory to a key file; --host is its socket",
+                *arguments)
+      ->callback([&global, arguments] { SaveKeys(global, *arguments); });
+  parent
+      ->add_subcommand("allow-plain-nodes",
+                       "Lets nodes without a key join, and store their rows and backups in clear")
+      ->callback([&global] { AllowPlainNodes(global); });
   parent
       ->add_subcommand("status",
                        "Shows each node's key, and the bytes that are plain or under an old key")

@@ -21,6 +21,7 @@ struct PurgeArguments {
   std::string name;
   int64_t id = 0;
   bool dropped = false;
+  uint32_t count = 10;
 };
 
 void PrintRemains(const std::string& name, const v1::PurgeResponse& purge) {
@@ -71,6 +72,22 @@ void Purge(const GlobalOptions& global, const PurgeArguments& arguments) {
   PrintRemains(arguments.name, purge);
 }
 
+void ListPurges(const GlobalOptions& global, const std::string& name, uint32_t count) {
+  Connection connection(global);
+  v1::ListPurgesRequest request;
+  if (!name.empty()) request.add_names(name);
+  request.set_count(count);
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  v1::ListPurgesResponse response;
+  const grpc::Status status = connection.admin().ListPurges(&context, request, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  ReportJson("purges", response);
+  if (response.purges().empty()) std::cout << "This node has no report of such a purge.\n";
+  for (const v1::PurgeResponse& purge : response.purges())
+    PrintRemains(absl::StrJoin(purge.names(), ", "), purge);
+}
+
 }  // namespace
 
 void AddPurge(CLI::App& app, GlobalOptions& global) {
@@ -83,6 +100,13 @@ void AddPurge(CLI::App& app, GlobalOptions& global) {
       ->check(CLI::PositiveNumber);
   purge->add_flag("--dropped", arguments->dropped, "The keyspace or the table has been dropped");
   purge->callback([&global, arguments] { Purge(global, *arguments); });
+  CLI::App* list =
+      app.add_subcommand("purges", "Prints the reports of finished purges, the newest last");
+  list->add_option("name", arguments->name, "KEYSPACE or KEYSPACE.TABLE; default: all");
+  list->add_option("--last", arguments->count, "How many")
+      ->check(CLI::Range(1, 100))
+      ->capture_default_str();
+  list->callback([&global, arguments] { ListPurges(global, arguments->name, arguments->count); });
 }
 
 }  // namespace tholos::cli

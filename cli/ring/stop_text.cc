@@ -9,9 +9,14 @@
 namespace tholos::cli {
 
 std::string StopCheckText(const v1::StopCheck& check) {
-  std::string text = absl::StrCat(
-      absl::StrJoin(check.nodes(), ", "),
-      check.can_stop() ? " can stop now.\n" : " cannot stop now without failing requests.\n");
+  std::string text = absl::StrCat(absl::StrJoin(check.nodes(), ", "),
+                                  check.can_stop() ? " can stop now.\n"
+                                  : !check.cannot_start().empty()
+                                      ? " must not stop now.\n"
+                                      : " cannot stop now without failing requests.\n");
+  for (const auto& node : check.cannot_start())
+    absl::StrAppend(&text, "Node ", node.address(), " would fail its next start: ", node.reason(),
+                    "\n");
   std::map<std::string, std::vector<std::string>> levels;
   for (const auto& loss : check.losses())
     levels[loss.keyspace()].push_back(

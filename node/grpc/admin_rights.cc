@@ -27,7 +27,8 @@ constexpr std::string_view kOfOperators =
     "RepairRange SetRepair Scrub HoldUpgrade FinalizeUpgrade ChangeRing SetAutoCompaction "
     "SetNativeServer SetTraceProbability SetLogLevel SetSettings Drain Reencrypt";
 // A restore brings deleted rows back, a purge names rows, and a take-over can undo a REVOKE.
-constexpr std::string_view kOfSuperusers = "Restore Purge TakeOverMetadataLog OpenLogins";
+constexpr std::string_view kOfSuperusers =
+    "Restore Purge ListPurges TakeOverMetadataLog OpenLogins ExportKeys AllowPlainNodes";
 
 Needs NeedsToImport(const std::string& table) {
   const size_t dot = table.find('.');

@@ -20,8 +20,9 @@ TEST(AdminRights, EveryCallHasARuleAndMonitorsChangeNothing) {
                         service->method(i)->input_type()),
                     "/backups");
     ASSERT_TRUE(needs.has_value()) << name;
-    const bool only_asks =
-        name.starts_with("Get") || name.starts_with("List") || name == "SetStreamLimits";
+    // The report of a purge names tables and snapshots of any role.
+    const bool only_asks = name.starts_with("Get") || name == "SetStreamLimits" ||
+                           (name.starts_with("List") && name != "ListPurges");
     EXPECT_EQ(needs->superusers_only.empty() || needs->duty == Duty::kMonitor, only_asks) << name;
   }
 }

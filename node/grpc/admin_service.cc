@@ -336,6 +336,21 @@ class AdminService : public pb::Admin::CallbackService {
                                       pb::Encryption* response) override {
     return RunOrRelay(call, *request, *response);
   }
+  grpc::ServerUnaryReactor* ExportKeys(grpc::CallbackServerContext* call,
+                                       const pb::ExportKeysRequest* request,
+                                       pb::ExportKeysResponse* response) override {
+    return Run(call, *request, RunExportKeys(deps_.node, IsLocalSocket(call->peer()), *response));
+  }
+  grpc::ServerUnaryReactor* AllowPlainNodes(grpc::CallbackServerContext* call,
+                                            const pb::AllowPlainNodesRequest* request,
+                                            pb::AllowPlainNodesResponse*) override {
+    return Run(call, *request, RunAllowPlainNodes(deps_.node));
+  }
+  grpc::ServerUnaryReactor* ListPurges(grpc::CallbackServerContext* call,
+                                       const pb::ListPurgesRequest* request,
+                                       pb::ListPurgesResponse* response) override {
+    return Run(call, *request, FillPurges(deps_.node, *request, *response));
+  }
   grpc::ServerUnaryReactor* Purge(grpc::CallbackServerContext* call,
                                   const pb::PurgeRequest* request,
                                   pb::PurgeResponse* response) override {

@@ -87,6 +87,11 @@ base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest
   std::ranges::sort(peers, {}, [](const PeerView& peer) { return peer.info.internode.ToString(); });
   for (const PeerView& peer : peers) {
     if (stopping.contains(peer.info.id)) response.add_nodes(peer.info.internode.ToString());
+    if (const auto why = check.cannot_start.find(peer.info.id); why != check.cannot_start.end()) {
+      v1::StopCheck::Unavailable* failing = response.add_cannot_start();
+      failing->set_address(peer.info.internode.ToString());
+      failing->set_reason(why->second);
+    }
     if (!check.unavailable.contains(peer.info.id)) continue;
     v1::StopCheck::Unavailable* unavailable = response.add_unavailable();
     unavailable->set_address(peer.info.internode.ToString());
@@ -102,7 +107,8 @@ base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest
   response.set_voters(static_cast<uint32_t>(check.voters));
   response.set_voters_left(static_cast<uint32_t>(check.voters_left));
   response.set_loses_majority(check.loses_majority);
-  response.set_can_stop(response.losses().empty() && !check.loses_majority);
+  response.set_can_stop(response.losses().empty() && !check.loses_majority &&
+                        check.cannot_start.empty());
   co_return absl::OkStatus();
 }
 

@@ -13,5 +13,10 @@ base::Task<absl::Status> FillEncryption(Node& node, const v1::GetEncryptionReque
 base::Task<absl::Status> RunReencrypt(Node& node, v1::Encryption& response);
 base::Task<absl::Status> RunPurge(Node& node, const v1::PurgeRequest& request,
                                   v1::PurgeResponse& response);
+base::Task<absl::Status> FillPurges(Node& node, const v1::ListPurgesRequest& request,
+                                    v1::ListPurgesResponse& response);
+base::Task<absl::Status> RunExportKeys(Node& node, bool through_socket,
+                                       v1::ExportKeysResponse& response);
+base::Task<absl::Status> RunAllowPlainNodes(Node& node);
 
 }  // namespace tholos::node

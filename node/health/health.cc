@@ -28,6 +28,7 @@ void Health::Start(base::JobRunner& jobs) {
   disk.Start(jobs);
   readiness.Start(jobs);
   hold.Start(jobs);
+  next_start.Start(jobs);
 }
 
 void Health::BeginStop(base::Scope& scope) {

@@ -5,6 +5,7 @@
 #include "node/health/disk_health.h"
 #include "node/health/format_hold.h"
 #include "node/health/readiness.h"
+#include "node/health/start_check.h"
 
 namespace tholos::node {
 
@@ -22,6 +23,7 @@ struct Health {
   DiskHealth disk{context};
   Readiness readiness{context};
   FormatHold hold{context};
+  StartCheck next_start{context};
 };
 
 }  // namespace tholos::node

@@ -114,6 +114,19 @@ void AddUnreached(const StopScenario& scenario, const ReadinessReports& reports,
   }
 }
 
+// A node that has not responded to the survey is down or hangs, and has nothing to lose by a stop.
+base::Task<void> AddFailingStarts(Node& node, const std::set<ring::NodeId>& stopping,
+                                  const ReadinessReports& reports, StopCheck* check) {
+  std::vector<ring::NodeId> running;
+  for (const auto& [id, report] : reports)
+    if (report.ok() && stopping.contains(id)) running.push_back(id);
+  for (const auto& [id, verdict] : co_await node.health().next_start.Ask(std::move(running))) {
+    if (verdict.ok() && !verdict->failure.empty()) check->cannot_start[id] = verdict->failure;
+    if (!verdict.ok() && !absl::IsUnimplemented(verdict.status()))
+      check->cannot_start[id] = base::StrCat("that is not known: ", verdict.status().message());
+  }
+}
+
 }  // namespace
 
 base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeId> stopping,
@@ -126,6 +139,7 @@ base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeI
         "this node has withdrawn, and may not know the present ring: ask another one");
   const ReadinessReports reports = co_await node.health().readiness.Survey();
   StopCheck check;
+  co_await AddFailingStarts(node, stopping, reports, &check);
   StopScenario scenario{node.cluster()};
   // A node that hears only a minority cannot know who is down.
   const bool hears_majority =

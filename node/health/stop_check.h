@@ -1,4 +1,4 @@
-// Whether nodes can stop now without failing requests. It reserves nothing, so two operators can both be told yes.
+// Whether nodes can stop now without failing requests, and could start again. It reserves nothing, so two operators can both be told yes.
 #pragma once
 
 #include <map>
@@ -19,7 +19,8 @@ struct StopCheck {
     std::string datacenter;  // of the coordinator, for a local level
   };
 
-  std::map<ring::NodeId, std::string> unavailable;  // the other members that do not count, and why
+  std::map<ring::NodeId, std::string> unavailable;   // the other members that do not count, and why
+  std::map<ring::NodeId, std::string> cannot_start;  // those that would stop for good, and why
   std::vector<Loss> losses;
   size_t voters = 0;  // of the metadata log
   size_t voters_left = 0;

@@ -39,6 +39,7 @@ base::Task<void> CheckSymptoms(Examination* exam);
 void CheckSwitches(Examination* exam);
 base::Task<void> CheckNode(Examination* exam);
 base::Task<void> CheckTables(Examination* exam);
+base::Task<void> CheckNextStart(Examination* exam);
 void ReportMasterKey(Examination* exam);
 // Only the coordinator runs these, on what all nodes agree on.
 base::Task<void> CheckAvailability(Examination* exam);

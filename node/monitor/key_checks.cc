@@ -1,11 +1,13 @@
-// The doctor's comparison of the nodes' master keys. Each node reports its key as a finding that no operator sees.
+// The doctor's checks of the next start and of the master keys. To compare these, each node reports its key as a finding that no operator sees.
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "base/words.h"
 #include "node/encryption.h"
+#include "node/health/health.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
 
@@ -17,7 +19,36 @@ constexpr char kNoKey[] = "none";
 
 }  // namespace
 
+base::Task<void> CheckNextStart(Examination* exam) {
+  const StartVerdict verdict = co_await exam->node.health().next_start.Fresh();
+  if (!verdict.failure.empty())
+    exam->Add({Finding::kCritical,
+               "next_start_fails",
+               exam->self.ToString(),
+               "the node would fail its next start: " + verdict.failure,
+               "Put that right before the node stops (docs/runbooks/node-does-not-start.md).",
+               {exam->Tool("can-stop")}});
+  if (!verdict.warning.empty())
+    exam->Add(
+        {Finding::kWarning,
+         "key_server_token_ends",
+         exam->self.ToString(),
+         verdict.warning,
+         "Give the node a periodic token, or one that Vault's agent keeps in VAULT_TOKEN_FILE "
+         "(docs/guides/encryption.md).",
+         {exam->Tool("can-stop")}});
+}
+
 void ReportMasterKey(Examination* exam) {
+  for (const auto& [key, backups] : exam->node.encryption().backups_without_key())
+    exam->Add({Finding::kWarning,
+               "backup_key_missing",
+               encryption::ShowKeyId(key),
+               base::StrCat("the key file lacks this key, which ",
+                            base::Counted(backups.size(), "backup"),
+                            " of the schedule's location need, up to ", backups.back()),
+               "Put the key's line back, or prune these backups (docs/guides/encryption.md).",
+               {exam->Tool("backup list")}});
   // A coordinator of an earlier release would show the report.
   if (exam->state->transition().format_level < kEncryptionLevel) return;
   const auto& keyring = exam->local.options().keyring;
@@ -44,7 +75,8 @@ void CompareMasterKeys(Examination* exam, std::vector<Finding>* of_all_nodes) {
                "not_encrypted",
                std::move(node),
                "it has no master key, although other nodes have one",
-               "Its files, backups and shipped logs are in clear. Give it the key file and the "
+               "Its files are in clear, and it ships no logs and takes part in no backup. Give it "
+               "the key file and the "
                "setting master_key (docs/guides/encryption.md).",
                {"tholos encryption status"}});
   }

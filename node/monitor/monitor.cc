@@ -119,6 +119,7 @@ base::Task<absl::StatusOr<Report>> Monitor::OwnReport(View view, base::Deadline 
     CheckSwitches(&exam);
     co_await CheckNode(&exam);
     co_await CheckTables(&exam);
+    co_await CheckNextStart(&exam);
     ReportMasterKey(&exam);
     report.Merge({.findings = std::move(exam.findings)});
   } else {

@@ -3,15 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/annotate.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "cluster/metadata_log.h"
 #include "coordinator/coordinator_impl.h"
 #include "coordinator/system_schema.h"
+#include "cql/audit.h"
 #include "data/schema/purge_option.h"
+#include "data/schema/views.h"
 #include "node/health/context.h"
+#include "node/node_options.h"
 #include "rpc/verbs/purge.h"
 
 namespace tholos::node {
@@ -30,11 +35,34 @@ bool HasName(const data::Schema& schema, const std::string& name) {
          (schema.FindKeyspace(name) != nullptr || !PurgeScope::Of(schema, {name}).tables.empty());
 }
 
+// The schema keeps the name of what was dropped.
+bool HadName(const data::Schema& schema, const std::string& name) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(name, absl::MaxSplits('.', 1));
+  return schema.HasDropped(parts.first, parts.second, {}) ||
+         schema.HasDropped(parts.first, data::EntriesName(parts.second), {});
+}
+
+absl::Status CheckName(const data::Schema& schema, const std::string& name, bool dropped) {
+  const auto is_known = [&](const std::string& each) {
+    return HasName(schema, each) || (dropped && HadName(schema, each));
+  };
+  if (is_known(name)) return absl::OkStatus();
+  const std::string lower = absl::AsciiStrToLower(name);
+  return base::InvalidRequest(
+      base::StrCat(dropped ? "there has never been a" : "there is no", " keyspace or table ", name,
+                   is_known(lower) ? ". CQL has stored that name as " + lower
+                   : dropped       ? ""
+                                   : ". If it was dropped, add --dropped"));
+}
+
 }  // namespace
 
 Purger::Purger(const PurgeContext& context) : context_(context) {
   context.deps.transport.Handle(rpc::kPurgeVerb, [this](rpc::Incoming request) {
     return base::RunOn(context_.deps.executor.shard(0), Respond(std::move(request.body)));
+  });
+  context.deps.transport.Handle(rpc::kPurgeReportVerb, [this](rpc::Incoming request) {
+    return base::RunOn(context_.deps.executor.shard(0), Store(std::move(request.body)));
   });
 }
 
@@ -51,11 +79,8 @@ absl::Status Purger::CheckCluster(const PurgeRequest& request) const {
   const Node& node = context_.node;
   const ring::ClusterState::Ptr state = node.cluster();
   if (request.names.empty()) return base::InvalidRequest("name a keyspace or a table");
-  for (const std::string& name : request.names) {
-    if (!request.dropped && !HasName(state->schema(), name))
-      return base::InvalidRequest(base::StrCat("there is no keyspace or table ", name,
-                                               ". If it was dropped, add --dropped"));
-  }
+  for (const std::string& name : request.names)
+    THOLOS_RETURN_IF_ERROR(CheckName(state->schema(), name, request.dropped));
   if (state->transition().format_level < kPurgeLevel)
     return absl::FailedPreconditionError("a purge needs the upgrade to release 0.6 to be final");
   if (context_.node.metadata().metadata()->ring_change.has_value())
@@ -85,7 +110,49 @@ base::Task<absl::StatusOr<PurgeStatus>> Purger::Poll(PurgeRequest request) {
   THOLOS_CO_RETURN_IF_ERROR(CheckCluster(request));
   if (context_.node.metadata().metadata()->members_epoch != step.members_epoch)
     status.step = PurgeStep::kDeliver;
+  if (status.step == PurgeStep::kCount)
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await Publish({status.id, request.names, status.nodes, status.remains}));
   co_return status;
+}
+
+base::Task<absl::Status> Purger::Publish(PurgeReport report) {
+  const std::string body = backup::EncodeRecord(report);
+  if (body == published_) co_return absl::OkStatus();
+  const ring::ClusterState::Ptr state = context_.node.cluster();
+  if (state->transition().format_level >= kPurgeReportsLevel) {
+    std::vector<ring::NodeInfo> peers;
+    for (const auto& [id, peer] : state->nodes())
+      if (id != context_.node.id()) peers.push_back(peer);
+    for (const auto& [id, stored] : co_await AskPeers<PurgeStepReport>(
+             context_.deps, std::move(peers), {.verb = rpc::kPurgeReportVerb, .body = body},
+             absl::Seconds(5)))
+      if (!stored.ok())
+        co_return base::Annotated("node " + state->Find(id)->internode.ToString(), stored.status());
+    THOLOS_CO_RETURN_IF_ERROR((co_await Store(body)).status());
+  }
+  published_ = body;
+  context_.deps.log.Info("node", report.ToString());
+  if (context_.options.audit != nullptr)
+    context_.options.audit->Record({"operation", "", "", report.ToString(), absl::OkStatus()});
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::StatusOr<std::string>> Purger::Store(std::string body) {
+  const base::Gate::Holder holder = context_.jobs.scope().Enter();
+  if (!holder) co_return absl::UnavailableError("it is stopping");
+  THOLOS_CO_ASSIGN_OR_RETURN(PurgeReport report,
+                             backup::DecodeRecord<PurgeReport>(body, "the report of a purge"));
+  const auto turn = co_await storing_.Acquire(1);
+  THOLOS_CO_RETURN_IF_ERROR(co_await StorePurgeReport(
+      context_.deps.fs, context_.options.data_directory, std::move(report)));
+  co_return backup::EncodeRecord(PurgeStepReport{context_.node.id(), true, "", {}});
+}
+
+base::Task<absl::StatusOr<std::vector<PurgeReport>>> Purger::Reports(std::vector<std::string> names,
+                                                                     size_t count) {
+  return ReadPurgeReports(context_.deps.fs, context_.options.data_directory, std::move(names),
+                          count);
 }
 
 base::Task<absl::Status> Purger::AskAll(PurgeStepRequest request, PurgeStatus* status) {
@@ -104,10 +171,9 @@ base::Task<absl::Status> Purger::AskAll(PurgeStepRequest request, PurgeStatus* s
     if (!report.ok()) co_return base::Annotated("node " + address, report.status());
     if (!report->done) status->doing[address] = report->doing;
     for (const std::string& sentence : report->remains) {
-      auto known =
-          std::ranges::find(status->remains, sentence, [](const auto& each) { return each.first; });
+      auto known = std::ranges::find(status->remains, sentence, &PurgeReport::Remains::sentence);
       if (known == status->remains.end()) known = status->remains.insert(known, {sentence, {}});
-      known->second.push_back(address);
+      known->nodes.push_back(address);
     }
   }
   co_return absl::OkStatus();
@@ -196,7 +262,6 @@ base::Task<absl::Status> Purger::PurgeByOption(base::Job& job) {
   if (status.ok() && status->step == PurgeStep::kCount) {
     for (const std::string& name : std::exchange(scheduled_.names, {}))
       purged_[name] = scheduled_.id;
-    context_.deps.log.Info("node", what + " is complete");
     co_return absl::OkStatus();
   }
   if (now < late_at) co_return absl::OkStatus();

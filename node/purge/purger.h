@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/async/semaphore.h"
+#include "node/purge/reports.h"
 #include "node/purge/steps.h"
 
 namespace tholos::node {
@@ -29,8 +30,7 @@ struct PurgeStatus {
   size_t nodes = 0;
   std::map<std::string, std::string>
       doing;  // by the address of each node that has not finished the step
-  std::vector<std::pair<std::string, std::vector<std::string>>>
-      remains;  // each sentence, and the nodes that say it
+  std::vector<PurgeReport::Remains> remains;
 };
 
 // The request of kPurgeVerb.
@@ -62,6 +62,9 @@ class Purger {
 
   // Returns within a few seconds. After an error, which names the node, the same id goes on where it was.
   base::Task<absl::StatusOr<PurgeStatus>> Poll(PurgeRequest request);
+  // As ReadPurgeReports, of the purges that have finished since this node joined.
+  base::Task<absl::StatusOr<std::vector<PurgeReport>>> Reports(std::vector<std::string> names,
+                                                               size_t count);
 
  private:
   struct Work {
@@ -75,6 +78,8 @@ class Purger {
   base::Task<absl::Status> AskAll(PurgeStepRequest request, PurgeStatus* status);
   base::Task<absl::StatusOr<std::string>> Respond(std::string body);
   base::Task<absl::StatusOr<PurgeStepReport>> Take(PurgeStepRequest request);
+  base::Task<absl::Status> Publish(PurgeReport report);
+  base::Task<absl::StatusOr<std::string>> Store(std::string body);
   base::Task<void> Run(std::shared_ptr<Work> work);
   base::Task<absl::Status> PurgeByOption(base::Job& job);
   base::Task<absl::Status> SweepPaxosState();
@@ -82,6 +87,8 @@ class Purger {
   const PurgeContext context_;
   std::list<std::shared_ptr<Work>> works_;  // the newest first
   base::Semaphore turn_{1};
+  base::Semaphore storing_{1};
+  std::string published_;  // the last report
   base::Scope erasing_;
   std::map<std::string, int64_t> purged_;  // the id of each table's last purge by its option
   PurgeRequest scheduled_;

@@ -1,7 +1,6 @@
 #include "node/purge/remains.h"
 
-#include "backup/service.h"
-#include "backup/text.h"
+#include "backup/schedule.h"
 #include "base/status_macros.h"
 #include "cluster/metadata_log.h"
 #include "coordinator/system_schema.h"
@@ -9,8 +8,8 @@
 #include "data/schema/tombstone_gc.h"
 #include "node/monitor/future_writes.h"
 #include "node/node_options.h"
+#include "node/purge/leftovers.h"
 #include "replica/request_notes.h"
-#include "storage/directories.h"
 
 namespace tholos::node {
 namespace {
@@ -42,47 +41,17 @@ Task<absl::Status> AddOfTable(const PurgeContext& context, const data::TableSche
     out->push_back(base::StrCat(
         name, " has ", future.Describe(),
         ". A plain DELETE leaves those rows: use DELETE with IF EXISTS, and purge again."));
-  const std::string directory =
-      base::StrCat(storage::TablesDirectory(context.options.data_directory), "/",
-                   storage::TableDirectoryName(table), "/");
-  for (const char* kept : {"damaged", "backups", "outgoing", "incoming"}) {
-    const auto files = co_await context.deps.fs.List(directory + kept);
-    if (!files.ok() && !absl::IsNotFound(files.status())) co_return files.status();
-    if (files.ok() && !files->empty())
-      out->push_back(base::StrCat(
-          "The files in the directory ", kept, "/ of ", name, " stay until ",
-          std::string_view(kept).ends_with("ing") ? "their stream ends." : "you remove them."));
-  }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> AddOfBackups(const PurgeContext& context, const PurgeScope& scope,
-                                Sentences* out) {
-  backup::Snapshots& snapshots = context.node.backup().snapshots();
-  std::vector<backup::LocalSnapshot> unreadable;
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto all, co_await snapshots.List(&unreadable));
-  for (const backup::LocalSnapshot& snapshot : all) {
-    if (!scope.Selects(snapshot.keyspace, snapshot.table)) continue;
-    constexpr int64_t kHourMicros =
-        3'600'000'000;  // Nodes differ by moments, and should say the same.
-    const int64_t expiry =
-        (snapshots.ExpiryOf(snapshot.note) + kHourMicros - 1) / kHourMicros * kHourMicros;
-    out->push_back(base::StrCat("The snapshot ", snapshot.name, " of ", snapshot.keyspace, ".",
-                                snapshot.table, " stays until ",
-                                expiry == 0 ? "you remove it" : backup::ShowTime(expiry), "."));
-  }
-  for (const backup::LocalSnapshot& snapshot : unreadable)
-    out->push_back("The damaged snapshot " + snapshot.name + " stays until you remove it.");
+void AddOfBackups(const PurgeContext& context, Sentences* out) {
   const backup::Schedule schedule = backup::Schedule::Of(*context.node.metadata().metadata());
   if (!schedule.location.empty())
     out->push_back(base::StrCat(
         "Scheduled backups", schedule.log_stream.IsNil() ? "" : " and shipped commit logs", " in ",
         schedule.location, " stay for ", SpanText(schedule.keep_seconds + schedule.every_seconds),
         ", and a dropped table's last one until you prune it."));
-  if (!schedule.log_stream.IsNil())
-    out->emplace_back("Commit log segments in backup/spool/ stay until they are shipped.");
   out->emplace_back("Any backup that you took by hand stays until you prune it.");
-  co_return absl::OkStatus();
 }
 
 }  // namespace
@@ -97,20 +66,15 @@ Task<absl::StatusOr<Sentences>> FindRemains(const PurgeContext& context, const P
         "results of transactions for ",
         SpanText(absl::ToInt64Seconds(replica::kRequestNoteLife)),
         ". A purge after that removes them."));
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries,
-                             co_await context.deps.fs.List(context.options.data_directory));
-  for (const base::DirectoryEntry& entry : entries) {
-    if (entry.name.starts_with("forked-"))
-      remains.push_back("The directory " + entry.name +
-                        " has a node's old files until you remove it.");
-  }
+  THOLOS_CO_ASSIGN_OR_RETURN(const Sentences leftovers, co_await FindLeftovers(context, scope));
+  remains.insert(remains.end(), leftovers.begin(), leftovers.end());
   THOLOS_CO_ASSIGN_OR_RETURN(const auto traces,
                              co_await context.node.engine().Stats(coordinator::SessionsTable().id));
   if (traces.partitions > 0)
     remains.emplace_back(
         "Traces keep statements and their values for 1d. A purge after that removes them.");
-  if (context.options.backup.stores != nullptr)
-    THOLOS_CO_RETURN_IF_ERROR(co_await AddOfBackups(context, scope, &remains));
+  if (context.options.backup.stores != nullptr) AddOfBackups(context, &remains);
+  remains.emplace_back("The node's log and the console's history can name partition keys.");
   if (!context.options.commitlog_archive_directory.empty())
     remains.emplace_back("The segments in commitlog_archive stay until you remove them.");
   if (context.options.audit != nullptr)

@@ -7,5 +7,6 @@ namespace tholos::rpc {
 
 inline constexpr Verb kReadinessVerb{83};
 inline constexpr Verb kFormatHoldVerb{84};
+inline constexpr Verb kStartCheckVerb{89};
 
 }  // namespace tholos::rpc

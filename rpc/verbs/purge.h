@@ -6,5 +6,7 @@
 namespace tholos::rpc {
 
 inline constexpr Verb kPurgeVerb{87};
+// Has a node store the report of a finished purge.
+inline constexpr Verb kPurgeReportVerb{88};
 
 }  // namespace tholos::rpc

@@ -99,6 +99,8 @@ constexpr VerbRow kVerbRows[] = {
     {kAdminVerb, "ADMIN", VerbClass::kBulk},
     {kRepairSourceVerb, "REPAIR_SOURCE", VerbClass::kBulk},
     {kPurgeVerb, "PURGE", VerbClass::kBulk},
+    {kPurgeReportVerb, "PURGE_REPORT", VerbClass::kBulk},
+    {kStartCheckVerb, "START_CHECK", VerbClass::kUrgent},
 };
 
 constexpr bool VerbNumbersAreUnique() {

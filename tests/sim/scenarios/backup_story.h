@@ -51,18 +51,20 @@ class BackupStory {
                   .first = nodes,
                   .faults = faults,
                   .configure =
-                      [this](int, node::NodeOptions& options) {
+                      [this](int n, node::NodeOptions& options) {
                         options.backup = options_;
                         options.keyring = keyring;
                         options.known_format_level = known_format_level;
                         options.balance_after = absl::InfiniteDuration();
+                        if (configure != nullptr) configure(n, options);
                       },
                   .disk_bytes = disk_bytes}) {
     for (const int n : cluster_.InUse()) cluster_.Boot(n);
     AwaitRest();
   }
 
-  // Both are for the boots from now on.
+  // These three are for the boots from now on.
+  std::function<void(int n, node::NodeOptions&)> configure;
   std::shared_ptr<encryption::Keyring> keyring;
   uint32_t known_format_level = 0;
   // Restores from a backup have --replace, unless they have --merge or --as.

@@ -1,0 +1,20 @@
+// Opens the settings and the key file as the next start of this process would (health/start_check.h). All calls block.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "node/config.h"
+#include "node/node_options.h"
+
+namespace tholos::node {
+
+// It asks the key server for every key, and renews Vault's token.
+absl::StatusOr<NextStart> RehearseStart(const absl::StatusOr<Config>& config);
+
+// It changes with the contents and the permissions of the files. Empty paths are passed over.
+uint64_t HashOfFiles(const std::vector<std::string>& paths);
+
+}  // namespace tholos::node
