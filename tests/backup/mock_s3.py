@@ -5,6 +5,7 @@ import hashlib
 import hmac
 import re
 import threading
+import time
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, quote, unquote, urlsplit
@@ -36,7 +37,7 @@ def signature_of(request, secret, scope, names):
 
 
 class MockServer(ThreadingHTTPServer):
-    """Calls `respond(request)` for one request at a time. That returns a status and a body, or None to hang up."""
+    """Calls `respond(request)` for one request at a time. That returns a status, a body and any headers, or None to hang up."""
     request_queue_size = 64
 
     def __init__(self, address, tls=None):
@@ -66,6 +67,7 @@ class MockS3(MockServer):
         self.credentials = {KEY_ID: (SECRET, None)}     # the secret and the session token of each key id
         self.expired, self.last_key_id = set(), None
         self.objects, self.uploads = {}, {}
+        self.versioning, self.versions = False, {}      # by key and version id, the contents, or None for a delete marker
         self.storage_classes, self.archived = {}, set()
         self.fault = lambda *_: None
         self.later_pages = self.multipart_objects = 0
@@ -87,7 +89,8 @@ class MockS3(MockServer):
     def check_signature(self, request):
         found = AUTHORIZATION.fullmatch(request.headers.get("authorization", ""))
         if not found or found[2] != f"{request.headers.get('x-amz-date', '')[:8]}/{self.region}/s3/aws4_request":
-            return error(400, "AuthorizationHeaderMalformed", f"The authorization header is malformed; expecting '{self.region}'")
+            return (*error(400, "AuthorizationHeaderMalformed", f"The authorization header is malformed; expecting '{self.region}'"),
+                    ("x-amz-bucket-region", self.region))
         key_id, scope, names = found[1], found[2], found[3].split(";")
         secret, token = self.credentials.get(key_id, (None, None))
         if secret is None or token != request.headers["x-amz-security-token"]:
@@ -117,10 +120,28 @@ class MockS3(MockServer):
         self.objects[key] = contents
         self.storage_classes.pop(key, None)
         self.archived.discard(key)
+        self.add_version(key, contents)
+
+    def add_version(self, key, contents):
+        if self.versioning:
+            self.versions[key, f"{time.monotonic_ns():020}+/="] = contents
+
+    def delete(self, key, version):
+        if version is None:
+            self.objects.pop(key, None)
+            self.add_version(key, None)
+            return (204, b"", ("x-amz-delete-marker", "true")) if self.versioning else (204, b"")
+        self.versions.pop((key, version), None)
+        # The newest version that is left becomes the object.
+        self.objects.pop(key, None)
+        left = [contents for (name, _), contents in self.versions.items() if name == key]
+        if left and left[-1] is not None:
+            self.objects[key] = left[-1]
+        return 204, b""
 
     def answer(self, method, key, query, body, wanted_range):
         if not key:
-            return self.list_uploads(query) if "uploads" in query else self.list_objects(query)
+            return (self.list_uploads if "uploads" in query else self.list_versions if "versions" in query else self.list_objects)(query)
         if "uploads" in query:
             upload = f"{uuid.uuid4()}+/="
             self.uploads[upload] = key, {}
@@ -131,8 +152,7 @@ class MockS3(MockServer):
             self.store(key, body)
             return 200, b""
         if method == "DELETE":
-            self.objects.pop(key, None)
-            return 204, b""
+            return self.delete(key, query.get("versionId"))
         if key not in self.objects:
             return error(404, "NoSuchKey")
         if key in self.archived:
@@ -150,6 +170,18 @@ class MockS3(MockServer):
         if len(keys) > self.keys_per_page:
             page += f"<IsTruncated>true</IsTruncated><NextContinuationToken>+/= {keys[self.keys_per_page - 1]}</NextContinuationToken>"
         return 200, f"<ListBucketResult>{page}</ListBucketResult>".encode()
+
+    def list_versions(self, query):
+        after = query.get("key-marker", ""), query.get("version-id-marker", "")
+        names = sorted(name for name in self.versions if name[0].startswith(query["prefix"]) and name > after)
+        page = ""
+        for key, version in names[:self.keys_per_page]:
+            kind = "DeleteMarker" if self.versions[key, version] is None else "Version"
+            page += f"<{kind}><Key>{key}</Key><VersionId>{version}</VersionId></{kind}>"
+        if len(names) > self.keys_per_page:
+            page += f"<IsTruncated>true</IsTruncated><NextKeyMarker>{key}</NextKeyMarker>"
+            page += f"<NextVersionIdMarker>{version}</NextVersionIdMarker>"
+        return 200, f"<ListVersionsResult>{page}</ListVersionsResult>".encode()
 
     def list_uploads(self, query):
         page = "".join(f"<Upload><Key>{key}</Key><UploadId>{upload}</UploadId></Upload>"
@@ -195,7 +227,8 @@ class Handler(BaseHTTPRequestHandler):
             self.close_connection = True
             return
         self.send_response(answer[0])
-        self.send_header("ETag", etag(body))
+        for name, value in (("ETag", etag(body)), *answer[2:]):
+            self.send_header(name, value)
         self.send_header("Content-Length", str(len(answer[1])))
         self.end_headers()
         self.wfile.write(answer[1])
