@@ -287,6 +287,11 @@ Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
       co_await AddAll(store, options, options.plan_only ? pruned.ids : std::vector<std::string>(),
                       &references, &pending_micros));
   KeepBackupsWithoutKey(options, &references, &pruned);
+  if (!references.prefixes.empty() && pending_micros < options.before_micros)
+    pruned.notes.push_back(
+        base::StrCat("note: a backup of ", ShowTime(pending_micros),
+                     " has not ended, or has failed. The files that it needs stay for ",
+                     kAbandonedAfterMicros / kMicrosPerDay, " days"));
   for (const StoredObject& object : objects) {
     if (IsOurDataKey(object.key) && !references.Has(object.key))
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, &pruned));

@@ -33,6 +33,16 @@ absl::Status CheckSchedule(const Service::NewSchedule& wanted) {
   return absl::OkStatus();
 }
 
+Task<absl::Status> CheckNoPlainEnters(cluster::Metadata::Ptr metadata, Store& store) {
+  if (metadata->FormatLevel() < cluster::kMasterKeysLevel || !metadata->master_keys.empty())
+    co_return absl::OkStatus();
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto manifests, co_await store.List(kManifestPrefix));
+  if (std::ranges::none_of(manifests, &StoredObject::encrypted)) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(
+      "the location has encrypted backups, and this cluster allows nodes without a master key. "
+      "Choose another location");
+}
+
 }  // namespace
 
 Task<absl::Status> Service::SetSchedule(NewSchedule wanted) {
@@ -56,6 +66,9 @@ Task<absl::Status> Service::SetSchedule(NewSchedule wanted) {
       THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(*store));
       if (ids.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await CheckScheduleMarker(*store, present));
     }
+    if (present.location != wanted.location)
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await CheckNoPlainEnters(context_->cluster.log().metadata(), *store));
     const std::string marker = StreamMarkerKey(stream);
     is_new = absl::IsNotFound((co_await store->Get(marker, 0, 1)).status());
     THOLOS_CO_RETURN_IF_ERROR(co_await store->Put(marker, "tholos"));

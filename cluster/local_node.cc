@@ -106,6 +106,15 @@ base::Task<absl::StatusOr<std::optional<LocalNode>>> ReadLocalNode(base::FileSys
   co_return node;
 }
 
+base::Task<absl::Status> CheckPlaceOfStart(base::FileSystem& fs, std::string directory,
+                                           Place place) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<LocalNode> stored,
+                             co_await ReadLocalNode(fs, directory));
+  if (!stored.has_value()) co_return absl::OkStatus();
+  FillIn(&stored->place, &place);
+  co_return CheckPlace(*stored, directory, place);
+}
+
 base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::string directory,
                                                     Place place, base::Random& random,
                                                     int64_t wall_seconds) {

@@ -66,6 +66,9 @@ absl::StatusOr<LocalNode> DecodeLocalNode(std::string_view body);
 base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::string directory,
                                                     Place place, base::Random& random,
                                                     int64_t wall_seconds);
+// The error that OpenLocalNode would give for this place. It changes nothing.
+base::Task<absl::Status> CheckPlaceOfStart(base::FileSystem& fs, std::string directory,
+                                           Place place);
 // Changes nothing. Returns nothing before the first start.
 base::Task<absl::StatusOr<std::optional<LocalNode>>> ReadLocalNode(base::FileSystem& fs,
                                                                    std::string directory);

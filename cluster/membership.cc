@@ -458,7 +458,11 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
   if (!seen->members.contains(local_.id)) {
     if (options_.access.has_value())
       THOLOS_CO_RETURN_IF_ERROR(CheckAccess(*seen, local_.id, *options_.access));
-    THOLOS_CO_RETURN_IF_ERROR(CheckMasterKey(*seen, options_.master_keys));
+    // The log has the roles' password hashes, and must not stay here in clear.
+    if (const absl::Status refusal = CheckMasterKey(*seen, options_.master_keys); !refusal.ok()) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await deps_.metadata.log().Forget());
+      co_return refusal;
+    }
     // The founders of an empty cluster join one by one, without the wait for others.
     const bool in_turn =
         seen->HasTurns() &&

@@ -17,6 +17,8 @@ absl::StatusOr<std::string> ReadKeyFile(const std::string& path) {
   const std::filesystem::file_status status = std::filesystem::status(path, error);
   std::ifstream file(path, std::ios::binary);
   if (!file.is_open() || std::filesystem::is_directory(status)) {
+    if (path.ends_with('='))
+      return absl::InvalidArgumentError("expected the path of a key file, and not a key");
     const std::error_code why(file.is_open() ? EISDIR : errno, std::generic_category());
     return absl::FailedPreconditionError(
         base::StrCat("cannot read the key file ", path, ": ", why.message()));

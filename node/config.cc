@@ -18,7 +18,12 @@
 namespace tholos::node {
 namespace {
 
+// After a missing space, the key includes the value, which may be a password.
 absl::Status UnknownKey(std::string_view key) {
+  if (const size_t end = key.find_first_of(":= \t"); end != std::string::npos) {
+    return absl::InvalidArgumentError(base::StrCat("expected a colon and a space after '",
+                                                   key.substr(0, end), "', as in 'key: value'"));
+  }
   if (const std::string advice = AdviceOnCassandraKey(key); !advice.empty()) {
     return absl::InvalidArgumentError(base::StrCat("unknown key '", key, "' (", advice, ")"));
   }

@@ -132,8 +132,10 @@ base::Task<absl::Status> Encryption::CheckUnlistedKeys(std::set<KeyId> listed) {
 }
 
 base::Task<absl::Status> Encryption::CheckNextStart(std::set<KeyId> keys) {
-  if (recorded_.empty()) co_return absl::OkStatus();
-  if (keys.empty()) co_return MissingKey(options_.data_directory, *recorded_.begin(), false);
+  if (recorded_.empty())
+    co_return keys.empty() ? absl::OkStatus()
+                           : cluster::CheckMasterKey(*node_->metadata().metadata(), keys);
+  if (keys.empty()) co_return MissingKey(options_.data_directory, files_->key().value_or(0), false);
   const absl::Status status = co_await CheckUnlistedKeys(std::move(keys));
   if (!absl::IsFailedPrecondition(status)) co_return status;
   co_return absl::FailedPreconditionError(base::StrCat(
@@ -141,9 +143,11 @@ base::Task<absl::Status> Encryption::CheckNextStart(std::set<KeyId> keys) {
       "its files to the newest one, and `tholos encryption save-keys` writes its keys to a file"));
 }
 
-base::Task<absl::Status> Encryption::Prepare(uint32_t format_level) {
-  format_level_ = format_level;
+base::Task<absl::Status> Encryption::Prepare(cluster::Metadata::Ptr metadata) {
+  const uint32_t format_level = format_level_ = metadata->FormatLevel();
   if (files_ == nullptr) co_return absl::OkStatus();
+  if (recorded_.empty())
+    THOLOS_CO_RETURN_IF_ERROR(cluster::CheckMasterKey(*metadata, keyring_->listed()));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto trees, co_await Trees());
   for (const encryption::Tree& tree : trees) {
     const absl::Status removed = co_await fs_.Remove(tree.work_file);

@@ -16,6 +16,7 @@
 #include "base/async/semaphore.h"
 #include "base/job_runner.h"
 #include "base/rate_limiter.h"
+#include "cluster/metadata.h"
 #include "encryption/rewrite.h"
 #include "node/node.h"
 
@@ -50,7 +51,7 @@ class Encryption {
   // Comes first, with the directory locked. kFailedPrecondition: a key is missing, and nothing has been changed.
   base::Task<absl::Status> Open();
   // When all disks are known to be there, and before the storage engine opens.
-  base::Task<absl::Status> Prepare(uint32_t format_level);
+  base::Task<absl::Status> Prepare(cluster::Metadata::Ptr metadata);
   // `node` and `jobs` outlive the work.
   void Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs);
   void BeginStop() { stop_ = true; }

@@ -187,8 +187,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.query_limits = config.limits;
   options.transactions_return_applied = config.transactions_return_applied;
   options.access = config.access();
-  options.permissions_by_default =
-      config.authenticator == "password" && config.authorizer == "auto";
+  options.permissions_by_default = HasPermissionsByDefault(config);
   options.clock_skew_max = config.clock_skew_max;
   options.timestamp_ahead_max = config.timestamp_ahead_max;
   options.statement_statistics = config.statement_statistics;
@@ -427,7 +426,7 @@ void FollowFilesOfStart(const Arguments& arguments, const Config& config,
   const bool rereads = !std::filesystem::is_other(arguments.config_file, ignored);
   options->rehearse_start = [&arguments, &config, thread, rereads] {
     return RunOnThread(thread, [&arguments, &config, rereads] {
-      return RehearseStart(rereads ? ReadConfig(arguments) : config);
+      return RehearseStart(config, rereads ? ReadConfig(arguments) : config);
     });
   };
 }

@@ -11,8 +11,13 @@
 
 namespace tholos::node {
 
+inline bool HasPermissionsByDefault(const Config& config) {
+  return config.authenticator == "password" && config.authorizer == "auto";
+}
+
 // It asks the key server for every key, and renews Vault's token.
-absl::StatusOr<NextStart> RehearseStart(const absl::StatusOr<Config>& config);
+absl::StatusOr<NextStart> RehearseStart(const Config& running,
+                                        const absl::StatusOr<Config>& config);
 
 // It changes with the contents and the permissions of the files. Empty paths are passed over.
 uint64_t HashOfFiles(const std::vector<std::string>& paths);

@@ -225,7 +225,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   id_ = local.id;
   BuildGossip(local.generation);
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCluster(std::move(local)));
-  THOLOS_CO_RETURN_IF_ERROR(co_await encryption_.Prepare(cluster_->metadata()->FormatLevel()));
+  THOLOS_CO_RETURN_IF_ERROR(co_await encryption_.Prepare(cluster_->metadata()));
   BuildRepair();
   THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Load());
   if (options_.backup.stores != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await OpenBackups());

@@ -44,6 +44,10 @@ struct HostFacts;
 struct NextStart {
   std::set<uint64_t> master_keys = {};  // the ids of those in the key file, if there is one
   std::optional<cluster::Access> access = {};
+  bool permissions_by_default = false;
+  std::string cluster_name = {};  // If it is empty, the node keeps its place.
+  std::string datacenter = {};
+  std::string rack = {};
   std::string warning = {};  // why a later start would fail
   absl::Duration check_again_in = absl::Hours(24);
 };

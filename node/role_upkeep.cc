@@ -40,12 +40,17 @@ bool RoleUpkeep::BeginsToEnforceUnasked() const {
 }
 
 absl::Status RoleUpkeep::CheckNobodyIsLockedOut() {
-  constexpr size_t kNamedMax = 5;
-  const cluster::RoleBook::Ptr book = node_.roles().book();
   if (!BeginsToEnforceUnasked()) return absl::OkStatus();
-  if (book == nullptr)
+  if (node_.roles().book() == nullptr)
     return base::Annotated("authenticator: password needs other nodes. Start them",
                            cql::auth::RolesNotReadYet());
+  return CheckDefaultPermissions(node_);
+}
+
+absl::Status CheckDefaultPermissions(Node& node) {
+  constexpr size_t kNamedMax = 5;
+  const cluster::RoleBook::Ptr book = node.roles().book();
+  if (book == nullptr || !node.metadata().metadata()->access.empty()) return absl::OkStatus();
   std::vector<std::string> names;
   book->roles.ForEach([&](const std::string& name, const cluster::Role& role) {
     if ((role.can_login.value || name == cql::auth::Identity::kAnonymous) &&

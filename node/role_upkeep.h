@@ -46,6 +46,9 @@ class RoleUpkeep {
   base::Event epoch_changed_;
 };
 
+// Fails if a start with permissions that nobody has asked for could lock roles out.
+absl::Status CheckDefaultPermissions(Node& node);
+
 // For backup::RestoreRoles.
 base::Task<absl::Status> RestoreRolesOfBackup(Node* node, cluster::RoleBook::Ptr saved,
                                               std::function<void(std::string)> report);

@@ -130,7 +130,7 @@ void RotateKey(const KeyArguments& arguments) {
             << "`tholos encryption rewrite` then moves existing files to the new key.\n";
 }
 
-// The lines of a file that exists stay as they are, and its last one stays the newest.
+// The intact lines of a file that exists stay as they are, and its last one stays the newest.
 void SaveKeys(const GlobalOptions& global, const KeyArguments& arguments) {
   Connection connection(global);
   grpc::ClientContext context;
@@ -138,22 +138,36 @@ void SaveKeys(const GlobalOptions& global, const KeyArguments& arguments) {
   v1::ExportKeysResponse response;
   const grpc::Status status = connection.admin().ExportKeys(&context, {}, &response);
   if (!status.ok()) Fail(connection.Explain(status));
+  const auto or_give_up = []<typename T>(absl::StatusOr<T> result) {
+    if (!result.ok())
+      Fail(absl::StrCat(result.status().message(),
+                        "\nNo key was saved. Move that file away, and run the command again"));
+    return *std::move(result);
+  };
   std::error_code error;
   const bool exists = std::filesystem::exists(arguments.path, error);
-  const std::string text = exists ? OrFail(encryption::ReadKeyFile(arguments.path)) : "";
-  std::vector<encryption::KeyLine> kept;
-  if (exists) kept = OrFail(encryption::ParseKeyFile(text, arguments.path));
-  const std::string source =
-      arguments.SourceOr(exists ? kept.back().source : encryption::kPlainSource);
+  const std::string text = exists ? or_give_up(encryption::ReadKeyFile(arguments.path)) : "";
   std::vector<encryption::KeyLine> lines;
-  for (const std::string& key : response.keys())
-    if (std::ranges::count(kept, encryption::IdOfKey(key), &encryption::KeyLine::id) == 0)
-      lines.push_back(CheckedLine(source, key));
-  const size_t added = lines.size();
-  lines.insert(lines.end(), kept.begin(), kept.end());
+  if (exists) lines = or_give_up(encryption::ParseKeyFile(text, arguments.path));
+  const std::string source =
+      arguments.SourceOr(exists ? lines.back().source : encryption::kPlainSource);
+  size_t added = 0;
+  auto front = ptrdiff_t{0};
+  for (const std::string& key : response.keys()) {
+    const auto line = std::ranges::find(lines, encryption::IdOfKey(key), &encryption::KeyLine::id);
+    const bool is_intact =
+        line != lines.end() && (line->source == encryption::kPlainSource
+                                    ? line->data == encryption::KeyLine::Plain(key).data
+                                    : backup::UnwrapKey(*line).value_or("") == key);
+    if (is_intact) continue;
+    ++added;
+    const encryption::KeyLine saved = CheckedLine(source, key);
+    line == lines.end() ? void(lines.insert(lines.begin() + front++, saved)) : void(*line = saved);
+  }
   if (added > 0)
     WriteKeyFile(exists ? std::filesystem::canonical(arguments.path).string() : arguments.path,
                  lines, text);
+  LoadKeyring(arguments.path);
   ReportJson("added", std::to_string(added));
   std::cout
       << "Added " << base::Counted(added, "key") << " to " << arguments.path
@@ -168,7 +182,7 @@ void AllowPlainNodes(const GlobalOptions& global) {
   const grpc::Status status = connection.admin().AllowPlainNodes(&context, {}, &response);
   if (!status.ok()) Fail(connection.Explain(status));
   std::cout << "Nodes without a key may join, and write backups in clear, until a node starts with "
-               "a key or gets a new one.\n";
+               "a key or gets a new one. Give the schedule a new location.\n";
 }
 
 uint64_t BytesUnder(const v1::Encryption& node,

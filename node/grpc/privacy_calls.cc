@@ -1,5 +1,6 @@
 #include "node/grpc/privacy_calls.h"
 
+#include "backup/schedule.h"
 #include "base/status_macros.h"
 #include "cluster/follower.h"
 #include "cluster/metadata_log.h"
@@ -95,6 +96,12 @@ base::Task<absl::Status> RunExportKeys(Node& node, bool through_socket,
 }
 
 base::Task<absl::Status> RunAllowPlainNodes(Node& node) {
+  const cluster::Metadata::Ptr now = node.metadata().metadata();
+  if (const std::string location = backup::Schedule::Of(*now).location;
+      !now->master_keys.empty() && !location.empty())
+    co_return absl::FailedPreconditionError(
+        "nodes without a key would ship rows in clear to " + location +
+        ". First run `tholos backup schedule --off`, and afterwards choose a new location");
   const base::Deadline deadline = base::Loop::Current().clock().Now() + absl::Seconds(5);
   THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t epoch,
                              co_await node.metadata().Propose(cluster::SetMasterKey(), deadline));

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "cluster/local_node.h"
 #include "cluster/metadata_log.h"
 #include "node/encryption.h"
 #include "node/node_options.h"
+#include "node/role_upkeep.h"
 #include "rpc/verbs/health.h"
 
 namespace tholos::node {
@@ -62,6 +64,11 @@ base::Task<absl::Status> StartCheck::Check() {
   if (next.access.has_value())
     THOLOS_CO_RETURN_IF_ERROR(
         cluster::CheckAccess(*node.metadata().metadata(), node.id(), *next.access));
+  if (next.permissions_by_default) THOLOS_CO_RETURN_IF_ERROR(CheckDefaultPermissions(node));
+  if (!next.cluster_name.empty())
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await cluster::CheckPlaceOfStart(context_.deps.fs, context_.options.data_directory,
+                                            {next.cluster_name, next.datacenter, next.rack}));
   if (context_.options.faults.Has("next_start_keys_unchecked")) co_return absl::OkStatus();
   co_return co_await node.encryption().CheckNextStart(next.master_keys);
 }

@@ -173,15 +173,20 @@ class Walk {
     const std::string table = name.substr(std::min(name.size(), keyspace.size() + 1));
     // Nothing tells which table a dropped view had.
     const auto id = storage::ParseTableDirectoryName(directory);
+    const data::TableSchema* const live =
+        id.has_value() ? context_.node.cluster()->schema().PeekTable(*id) : nullptr;
+    const auto is_same = [live](std::string_view a, std::string_view b) {
+      return live != nullptr ? a == b : absl::EqualsIgnoreCase(base::ToAbsl(a), base::ToAbsl(b));
+    };
     const bool is_dropped_view =
         data::IsEntriesName(table) &&
         (!id.has_value() || context_.node.cluster()->schema().FindTruncatedTable(*id) == nullptr) &&
-        (!id.has_value() || context_.node.cluster()->schema().PeekTable(*id) == nullptr);
+        live == nullptr;
     return std::ranges::any_of(scope_.names, [&](const std::string& each) {
       const size_t dot = each.find('.');
-      return absl::EqualsIgnoreCase(each.substr(0, std::min(dot, kNameBytesMax)), keyspace) &&
+      return is_same(each.substr(0, std::min(dot, kNameBytesMax)), keyspace) &&
              (dot == std::string::npos || is_dropped_view ||
-              absl::EqualsIgnoreCase(each.substr(dot + 1, kNameBytesMax), table));
+              is_same(each.substr(dot + 1, kNameBytesMax), table));
     });
   }
 

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/annotate.h"
 #include "base/errors.h"
@@ -47,12 +49,17 @@ absl::Status CheckName(const data::Schema& schema, const std::string& name, bool
     return HasName(schema, each) || (dropped && HadName(schema, each));
   };
   if (is_known(name)) return absl::OkStatus();
-  const std::string lower = absl::AsciiStrToLower(name);
+  const std::string unquoted = absl::StrReplaceAll(name, {{"\"", ""}});
+  std::string stored = absl::AsciiStrToLower(unquoted);
+  for (const auto& table : schema.tables()) {
+    for (const std::string& each : {table->keyspace, table->keyspace + "." + table->name})
+      if (absl::EqualsIgnoreCase(each, unquoted)) stored = each;
+  }
   return base::InvalidRequest(
       base::StrCat(dropped ? "there has never been a" : "there is no", " keyspace or table ", name,
-                   is_known(lower) ? ". CQL has stored that name as " + lower
-                   : dropped       ? ""
-                                   : ". If it was dropped, add --dropped"));
+                   is_known(stored) ? ". CQL has stored that name as " + stored
+                   : dropped        ? ""
+                                    : ". If it was dropped, add --dropped"));
 }
 
 }  // namespace
@@ -97,7 +104,7 @@ absl::Status Purger::CheckCluster(const PurgeRequest& request) const {
 base::Task<absl::StatusOr<PurgeStatus>> Purger::Poll(PurgeRequest request) {
   THOLOS_CO_RETURN_IF_ERROR(CheckCluster(request));
   const int64_t now = context_.deps.clock.WallMicros();
-  if (request.id < 0 || request.id > now + 60'000'000)
+  if (request.id != 0 && (request.id < now / 2 || request.id > now + 60'000'000))
     co_return base::InvalidRequest("that is no id of a purge");
   PurgeStatus status{.id = request.id == 0 ? now : request.id};
   const cluster::Metadata::Ptr metadata = context_.node.metadata().metadata();

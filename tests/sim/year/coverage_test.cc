@@ -27,7 +27,7 @@ const std::set<std::string>& ReadOnlyCommands() {
       "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
       "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
       "GetActivity", "GetRepairStatus", "GetBackupJob", "GetBackupStatus", "GetSettings",
-      "GetStopCheck", "GetUpgrade", "GetEncryption", "GetLogins",
+      "GetStopCheck", "GetUpgrade", "GetEncryption", "GetLogins", "ListPurges", "ExportKeys",
       // The service takes these actions only as plans.
       "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
   return kCommands;
@@ -35,10 +35,10 @@ const std::set<std::string>& ReadOnlyCommands() {
 
 // These change the process around the node, which the simulator does not have: its listener and its log.
 // tests/cluster/nodetool_test.cc and tests/doctor run them on real processes.
-// Upload only fills a work directory; undrop_test.cc simulates it. OpenLogins only changes with which settings a node starts; roles_test.cc does.
+// Upload only fills a work directory; undrop_test.cc simulates it. OpenLogins and AllowPlainNodes only change with which settings a node starts.
 const std::set<std::string>& ProcessCommands() {
   static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel", "Upload",
-                                                  "OpenLogins"};
+                                                  "OpenLogins", "AllowPlainNodes"};
   return kCommands;
 }
 
