@@ -101,15 +101,18 @@ base::Task<std::optional<LogComparison>> ForkCheck::Compare(Peer peer) {
   const uint64_t their_next_term = in.Varint();
   if (!in.ok() || result.node == options_.self) co_return std::nullopt;
   const uint64_t common = std::min(epoch, result.last.index);
-  if (const uint64_t ours = deps_.metadata.HashAt(common).value_or(0); ours != 0 && theirs != 0) {
-    result.compared_epoch = common;
-    // Other elections alone do no harm, unless the node that is behind cannot append the next entry.
-    const uint64_t our_next_term =
-        deps_.metadata.log().raft().log().TermAt(common + 1).value_or(term);
-    const bool is_stuck = (common < result.last.index && their_next_term < term) ||
-                          (common < epoch && our_next_term < result.last.term);
-    result.differs = ours != theirs || is_stuck;
-  }
+  const uint64_t ours = deps_.metadata.HashAt(common).value_or(0);
+  const bool has_hashes = ours != 0 && theirs != 0;
+  // Other elections alone do no harm, unless the node that is behind cannot append the next entry. That needs no hash, which a node
+  // lacks for the epochs before the snapshot that it has started from.
+  const uint64_t our_next_term =
+      deps_.metadata.log().raft().log().TermAt(common + 1).value_or(term);
+  const bool is_stuck = (common < result.last.index &&
+                         (their_next_term == 0 ? result.last.term : their_next_term) < term) ||
+                        (common < epoch && our_next_term < result.last.term);
+  if (!has_hashes && is_stuck && options_.faults.Has("stuck_fork_needs_hash")) co_return result;
+  result.differs = is_stuck || (has_hashes && ours != theirs);
+  if (has_hashes || is_stuck) result.compared_epoch = common;
   co_return result;
 }
 
