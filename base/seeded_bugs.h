@@ -11,6 +11,9 @@
 
 namespace tholos::base {
 
+// If it is set, it is told each place of a bug that a run passes. Such places are the rare paths.
+inline void (*on_seeded_place)(std::string_view name) = nullptr;
+
 class SeededBugs {
  public:
   // The names must outlive the object. The second bug is for a test that needs one to set its scene.
@@ -18,8 +21,9 @@ class SeededBugs {
       : first_(first), second_(second) {}
 
   // Always inline: the linker must not take the two versions for one function.
-  [[gnu::always_inline]] constexpr bool Has([[maybe_unused]] std::string_view name) const {
+  [[gnu::always_inline]] bool Has([[maybe_unused]] std::string_view name) const {
 #ifdef THOLOS_SEEDED_BUGS
+    if (on_seeded_place != nullptr) on_seeded_place(name);
     return name == first_ || name == second_;
 #else
     return false;

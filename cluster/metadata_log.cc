@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/clock.h"
+#include "base/costly_check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/ring_entries.h"
@@ -121,6 +122,16 @@ std::optional<uint64_t> MetadataLog::HashAt(uint64_t epoch) const {
 }
 
 void MetadataLog::Take(Metadata::Ptr next) {
+  // Epoch 0 gives the log up.
+  if (next->epoch != 0) {
+    THOLOS_COSTLY_CHECK(next->epoch >= metadata_->epoch) << "the epoch goes back";
+    THOLOS_COSTLY_CHECK(next->members_epoch >= metadata_->members_epoch &&
+                        next->schema_epoch >= metadata_->schema_epoch)
+        << "the ring or the schema goes back at epoch " << next->epoch;
+    THOLOS_COSTLY_CHECK(std::max(next->members_epoch, next->schema_epoch) <= next->epoch);
+    THOLOS_COSTLY_CHECK(next->FormatLevel() >= metadata_->FormatLevel())
+        << "the format level goes back at epoch " << next->epoch;
+  }
   metadata_ = std::move(next);
   if (log_ != nullptr) cluster_id_.Set(log_->id(), metadata_->FormatLevel());
   if (metadata_->epoch == 0) value_hashes_.clear();

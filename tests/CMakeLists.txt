@@ -32,6 +32,7 @@ add_library(tholos_cluster_sim STATIC
   sim/checkers/schema_checker.cc
   sim/workloads/schema_things.cc
   sim/world/prepared_query.cc
+  sim/world/settings.cc
   sim/world/sim_cluster.cc
   sim/world/topology.cc
   sim/workloads/ttl.cc
@@ -55,6 +56,7 @@ add_library(tholos_year_sim STATIC
   sim/year/census.cc
   sim/year/copied_node.cc
   sim/year/disks.cc
+  sim/year/documents.cc
   sim/year/drill.cc
   sim/year/drill_faults.cc
   sim/year/episodes_deaths.cc
@@ -88,15 +90,15 @@ tholos_test(year_sim_test SOURCES sim/world/plan_test.cc sim/year/coverage_test.
 
 # A new setting rebuilds these (node/node_options.h), so they share no translation unit with other sources.
 tholos_compile_apart(havoc sim/year/census.cc sim/year/episodes_havoc.cc sim/year/vault.cc)
-tholos_compile_apart(settings sim/world/sim_cluster.cc sim/year/world.cc sim/year/copied_node.cc sim/year/episodes_identity.cc)
+tholos_compile_apart(settings sim/world/settings.cc sim/world/sim_cluster.cc sim/year/world.cc sim/year/copied_node.cc sim/year/episodes_identity.cc)
 
 # The tables of all workloads and of all mutants.
 add_library(tholos_sim_tables STATIC sim/mutants.cc sim/replay.cc sim/workloads/workload.cc)
 target_link_libraries(tholos_sim_tables PUBLIC tholos_mutant_search tholos_year_sim)
 
-add_library(tholos_mutant_search STATIC sim/mutant_search.cc)
-target_link_libraries(tholos_mutant_search PUBLIC tholos_base)
-tholos_test(mutant_search_test SOURCES sim/mutant_search_test.cc LIBS tholos_mutant_search)
+add_library(tholos_mutant_search STATIC sim/isolated_run.cc sim/mutant_search.cc)
+target_link_libraries(tholos_mutant_search PUBLIC tholos_base absl::flat_hash_set)
+tholos_test(mutant_search_test SOURCES sim/isolated_run_test.cc sim/mutant_search_test.cc LIBS tholos_mutant_search)
 target_compile_definitions(mutant_search_test PRIVATE THOLOS_SEEDED_BUGS)
 
 add_executable(tholos-sim sim/main.cc)

@@ -59,12 +59,14 @@ void Backlog::Remove(uint64_t order, bool remember) {
     reporters |= BitOf(report.node);
     reported.positions.erase(report.order);
     reported.bytes -= write.body.size() + kReportOverheadBytes;
+    THOLOS_CHECK(reported.positions.empty() == (reported.bytes == 0)) << "bytes of no report";
     if (reported.positions.empty()) by_node_.erase(report.node);
   }
 
   if (remember) delivered_[write.id] |= reporters;
   orders_.erase(write.id);
   writes_.erase(found);
+  THOLOS_CHECK(orders_.size() == writes_.size() && writes_.empty() == by_node_.empty());
 }
 
 void Backlog::ForgetOldIds(base::MonotonicTime now) {

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <functional>
 #include <limits>
+#include <ranges>
 #include <set>
 #include <utility>
 
+#include "base/costly_check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "ring/quorums.h"
@@ -50,6 +52,7 @@ absl::Status Follower::Advance(ring::ClusterState::Ptr state) {
 }
 
 void Follower::FollowRing() {
+  THOLOS_COSTLY_CHECK(cursor_.epoch <= state_->epoch()) << "a cursor's epoch goes back";
   cursor_.epoch = state_->epoch();
   cursor_.read_locally |= is_local() && !ring::IsInOneDatacenter(*state_, options_.table);
   if (!started_) cursor_.ring_epoch = state_->transition().epoch;
@@ -109,6 +112,9 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
   }
   const ReadFrom from =
       std::exchange(cursor_.logs[reply.node], {ReadFrom::Kind::kPosition, response.next});
+  THOLOS_COSTLY_CHECK(from.kind != ReadFrom::Kind::kPosition || response.skipped ||
+                      from.position.offset <= response.next.offset)
+      << "a cursor goes back in a log without a gap";
   const bool late = started_ && from.kind == ReadFrom::Kind::kEnd;
   cursor_.late_start |= late;
   if (response.skipped) {
@@ -403,6 +409,8 @@ bool Follower::MayBeUndone() const {
 }
 
 Cursor Follower::MakeCursor() const {
+  THOLOS_COSTLY_CHECK(std::ranges::equal(std::views::keys(logs_), std::views::keys(cursor_.logs)))
+      << "a cursor has other logs than those that are read";
   Cursor cursor = cursor_;
   cursor.has_provisional = MayBeUndone();
   if (hub_.context().faults.Has("cursor_passes_backlog")) return cursor;

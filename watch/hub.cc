@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/costly_check.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -56,6 +57,7 @@ void Hub::Remove(Mailbox* mailbox) {
   if (streams_.erase(mailbox->id) == 0) return;
   open_.Add(-1);
   Hold(mailbox, 0);
+  THOLOS_COSTLY_CHECK(!streams_.empty() || held_bytes_ == 0) << held_bytes_ << " bytes of no watch";
   for (const auto& [node, channel] : channels_) {
     if (channel->streams.erase(mailbox->id) > 0) channel->closed.push_back(mailbox->id);
   }

@@ -1,4 +1,5 @@
 #include "base/async/holdings.h"
+#include "base/costly_check.h"
 
 #include <algorithm>
 
@@ -25,10 +26,14 @@ void Holdings::Add(Account account, int64_t amount) {
   for (Entry& entry : entries_) {
     if (entry.account != account) continue;
     entry.held += amount;
+    THOLOS_COSTLY_CHECK(entry.held >= 0) << "an account gives back more than it holds";
     if (entry.held != 0) return;
     entry = entries_.back();
-    return entries_.pop_back();
+    entries_.pop_back();
+    THOLOS_COSTLY_CHECK(!entries_.empty() || total_ == 0) << total_ << " belong to no account";
+    return;
   }
+  THOLOS_COSTLY_CHECK(amount >= 0) << "an account gives back what it has never taken";
   if (amount != 0) entries_.push_back({account, amount});
 }
 

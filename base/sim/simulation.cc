@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/costly_check.h"
 #include "base/sim/sim_loop.h"
 #include "base/sim/sim_node.h"
 
@@ -26,7 +27,9 @@ uint64_t SeedCountFromEnvironment(uint64_t otherwise) {
 }
 
 Simulation::Simulation(SimulationOptions options)
-    : options_(options), scheduler_(TimingStream("scheduler")) {}
+    : options_(options), scheduler_(TimingStream("scheduler")) {
+  if (!runs_costly_checks) runs_costly_checks = true;
+}
 
 Simulation::~Simulation() {
   KillAll();

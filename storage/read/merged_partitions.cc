@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/async/when_all.h"
+#include "base/costly_check.h"
 #include "base/status_macros.h"
 #include "sstable/table_source.h"
 #include "storage/read/cursor_memory.h"
@@ -191,6 +192,8 @@ data::Step MergedRows::NextPartition() {
     moving_.push_back(member);
   }
   TakeHeaders();
+  THOLOS_COSTLY_CHECK(members_.empty() || selection_.Selects(header_->key))
+      << "a merge has a partition that was not asked for";
   range_deletion_ = {};
   covering_ = header_->deletion;
   return data::Step::kPartition;

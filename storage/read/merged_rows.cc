@@ -7,6 +7,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/costly_check.h"
 #include "data/codec.h"
 #include "data/mutation_view.h"
 
@@ -196,11 +197,25 @@ Step MergedRows::TakeChange() {
   return Step::kChange;
 }
 
+void MergedRows::CheckOrderOfRow() {
+  if (checked_ != nullptr && checked_->key == header_->key) {
+    const int order = clustering_.compare(checked_->clustering.value_or(""));
+    THOLOS_CHECK(selection_.reversed ? order < 0 : order > 0) << "a merge has rows out of order";
+  } else {
+    THOLOS_CHECK(checked_ == nullptr || checked_->key < header_->key)
+        << "a merge has partitions out of order";
+    checked_ = std::make_unique<data::Position>(data::Position{header_->key});
+  }
+  checked_->clustering = clustering_;
+}
+
 inline Step MergedRows::TakeRow() {
   Input* const first = items_.front();
   source_ = first;
   clustering_ = first->cursor->clustering();
   body_ = first->cursor->body();
+  if (base::runs_costly_checks) [[unlikely]]
+    CheckOrderOfRow();
   if (HasSameItem(1) || HasSameItem(2)) return TakeVersions();
   first_is_used_ = true;
   if (!covering_.live()) {

@@ -113,6 +113,7 @@ class MergedRows {
   Input* PopItem();
   bool HasSameItem(size_t index) const;
   bool SkipCovered();
+  void CheckOrderOfRow();
   data::Step TakeChange();
   data::Step TakeRow();
   data::Step TakeVersions();
@@ -146,6 +147,8 @@ class MergedRows {
   std::string_view body_;
   const Input* source_ = nullptr;  // of the present row
   std::string merged_body_;
+  // Only costly checks keep the last row's position.
+  std::unique_ptr<data::Position> checked_;
 };
 
 }  // namespace tholos::storage

@@ -1,5 +1,4 @@
 // tholos-sim: whole clusters in one thread, one seed each.
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -11,11 +10,15 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <functional>
+#include <map>
 #include <sstream>
 #include <string>
 
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/strings.h"
+#include "tests/sim/isolated_run.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/replay.h"
 #include "tests/sim/workloads/scale.h"
@@ -46,6 +49,8 @@ struct Options {
   std::vector<std::string> only_mutants;
   uint64_t mutant_seeds_max = 500;
   std::vector<int> scale;
+  std::string plans;
+  bool places = false;
 };
 
 RunReport Run(const Options& options, RunOptions run) {
@@ -72,27 +77,27 @@ void PrintViolations(const RunReport& report, uint64_t seed) {
   }
 }
 
-// Runs a seed twice: the second run must take the same steps.
-bool RunAndReplay(const Options& options, uint64_t seed, RunReport* report) {
-  const RunOptions run{
-      .seed = seed, .print_trace = options.trace, .print_history = options.history};
-  *report = Run(options, run);
-  const RunReport again = Run(options, {.seed = seed});
-  if (again.trace_hash == report->trace_hash && again.steps == report->steps) return true;
-  std::printf("seed %" PRIu64 ": replay differs: trace %016" PRIx64 " and %016" PRIx64 "\n", seed,
-              report->trace_hash, again.trace_hash);
-  return false;
+// The second run must take the same steps.
+RunReport RunTwice(const Options& options, const RunOptions& run) {
+  RunReport report = Run(options, run);
+  const RunReport again = Run(options, {.seed = run.seed});
+  if (again.trace_hash != report.trace_hash || again.steps != report.steps)
+    report.violations.push_back(base::StrCat("replay differs: trace ", absl::Hex(report.trace_hash),
+                                             " and ", absl::Hex(again.trace_hash)));
+  return report;
 }
 
+// Only a plan is made in a process of its own, so that a debugger can follow the others.
 int RunOne(const Options& options, uint64_t seed) {
   if (options.print_plan) {
-    const RunPlan plan{
-        .workload = options.workload, .seed = seed, .steps = Run(options, {.seed = seed}).plan};
+    const RunPlan plan{.workload = options.workload,
+                       .seed = seed,
+                       .steps = RunIsolated(std::bind_front(Run, options), {.seed = seed}).plan};
     std::printf("%s", plan.ToText().c_str());
     return 0;
   }
-  RunReport report;
-  const bool replayed = RunAndReplay(options, seed, &report);
+  const RunReport report = RunTwice(
+      options, {.seed = seed, .print_trace = options.trace, .print_history = options.history});
   PrintViolations(report, seed);
   std::printf("seed %" PRIu64 ": trace %016" PRIx64 ", %" PRIu64
               " steps, %.1f virtual seconds, %" PRIu64 " writes acknowledged, %" PRIu64
@@ -101,103 +106,65 @@ int RunOne(const Options& options, uint64_t seed) {
               seed, report.trace_hash, report.steps, report.virtual_seconds, report.acknowledged,
               report.reads, report.shared_reads, report.faults, report.healing_seconds,
               report.violations.empty() ? "no violation" : "VIOLATION");
-  return replayed && report.violations.empty() ? 0 : 1;
+  return report.violations.empty() ? 0 : 1;
 }
 
-struct Totals {
-  uint64_t bad = 0;
-  uint64_t acknowledged = 0;
-  uint64_t reads = 0;
-  uint64_t shared_reads = 0;
-  uint64_t faults = 0;
-  double virtual_seconds = 0;
-  double healing_seconds_max = 0;
-  void Add(const Totals& other) {
-    bad += other.bad;
-    acknowledged += other.acknowledged;
-    reads += other.reads;
-    shared_reads += other.shared_reads;
-    faults += other.faults;
-    virtual_seconds += other.virtual_seconds;
-    healing_seconds_max = std::max(healing_seconds_max, other.healing_seconds_max);
+// Each plan is on disk before the first is shrunk, which can take long.
+void KeepFindings(const Options& options, const std::vector<RunPlan>& findings) {
+  constexpr size_t kShrunkMax = 8;
+  const auto write = [&options](const RunPlan& plan) {
+    const std::string path =
+        base::StrCat(options.plans, "/", plan.workload, "-", plan.seed, ".plan");
+    THOLOS_CHECK(std::ofstream(path) << plan.ToText() << std::flush) << "cannot write " << path;
+    return path;
+  };
+  for (const RunPlan& plan : findings) write(plan);
+  for (size_t i = 0; i < findings.size(); ++i) {
+    const RunPlan plan =
+        i < kShrunkMax ? Shrunk(findings[i], 1).value_or(findings[i]) : findings[i];
+    std::printf("%s has %zu steps: %s\n", write(plan).c_str(), plan.steps.size(),
+                plan.expect.c_str());
   }
-};
-
-// Every `options.jobs`-th run of kTurn seeds: each case of RunSeed once, so no share has all the slow ones.
-Totals RunShare(const Options& options, uint64_t job) {
-  constexpr uint64_t kTurn = 8;
-  constexpr uint64_t kReplayed = 3;
-  Totals totals;
-  for (uint64_t seed = options.first; seed < options.first + options.seeds; ++seed) {
-    if ((seed - options.first) / kTurn % options.jobs != job) continue;
-    RunReport report;
-    bool good = true;
-    if (seed < options.first + kReplayed) {
-      good = RunAndReplay(options, seed, &report);
-    } else {
-      report = Run(options, {.seed = seed});
-    }
-    good = good && report.violations.empty();
-    PrintViolations(report, seed);
-    if (!good) {
-      std::printf("  replay it with: ./tests/run sim --workload %s --seed %" PRIu64 "%s%s\n",
-                  options.workload.c_str(), seed, FlagText("--with", options.with).c_str(),
-                  FlagText("--without", options.without).c_str());
-    }
-    totals.Add({!good, report.acknowledged, report.reads, report.shared_reads, report.faults,
-                report.virtual_seconds, report.healing_seconds});
-    std::fflush(stdout);
-  }
-  return totals;
-}
-
-// A child process that runs a share and writes its totals into the pipe that is returned.
-int StartShare(const Options& options, uint64_t job, pid_t* child) {
-  int ends[2];
-  THOLOS_CHECK(pipe(ends) == 0);
-  *child = fork();
-  THOLOS_CHECK(*child >= 0);
-  if (*child == 0) {
-    close(ends[0]);
-    const Totals totals = RunShare(options, job);
-    const bool written = write(ends[1], &totals, sizeof totals) == sizeof totals;
-    _exit(written ? 0 : 1);
-  }
-  close(ends[1]);
-  return ends[0];
 }
 
 int RunMany(const Options& options) {
-  Totals totals;
+  constexpr uint64_t kReplayed = 3;
+  const auto run = [&options](const RunOptions& each) {
+    return each.seed < options.first + kReplayed ? RunTwice(options, each) : Run(options, each);
+  };
+  RunCounts totals;
+  std::vector<RunPlan> findings;
+  std::map<std::string, uint64_t> places;
+  const auto done = [&](uint64_t seed, const RunReport& report) {
+    totals.acknowledged += report.acknowledged;
+    totals.reads += report.reads;
+    totals.shared_reads += report.shared_reads;
+    totals.faults += report.faults;
+    totals.virtual_seconds += report.virtual_seconds;
+    totals.healing_seconds = std::max(totals.healing_seconds, report.healing_seconds);
+    for (const std::string& place : report.places) ++places[place];
+    if (report.violations.empty()) return;
+    findings.push_back({.workload = options.workload, .seed = seed, .steps = report.plan});
+    PrintViolations(report, seed);
+    std::printf("  replay it with: ./tests/run sim --workload %s --seed %" PRIu64 "%s%s\n",
+                options.workload.c_str(), seed, FlagText("--with", options.with).c_str(),
+                FlagText("--without", options.without).c_str());
+  };
   const auto start = std::chrono::steady_clock::now();
-  std::vector<std::pair<pid_t, int>> children;
-  for (uint64_t job = 1; job < options.jobs; ++job) {
-    pid_t child = 0;
-    const int pipe_end = StartShare(options, job, &child);
-    children.emplace_back(child, pipe_end);
-  }
-  totals.Add(RunShare(options, 0));
-  for (const auto& [child, pipe_end] : children) {
-    Totals share;
-    int status = 0;
-    const bool told = read(pipe_end, &share, sizeof share) == sizeof share;
-    waitpid(child, &status, 0);
-    close(pipe_end);
-    if (!told || status != 0) {
-      std::printf("a process that ran a share of the seeds died (status %d)\n", status);
-      share = {.bad = 1};
-    }
-    totals.Add(share);
-  }
+  RunIsolatedSeeds(run, {.seed = options.first, .notes_places = options.places}, options.seeds,
+                   options.jobs, done);
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-  std::printf("%" PRIu64 " seeds, %" PRIu64 " with violations; %" PRIu64
-              " writes acknowledged, %" PRIu64 " observations, %" PRIu64
-              " of shared reads, %" PRIu64
+  for (const auto& [place, seeds] : places)
+    std::printf("place %s %" PRIu64 "\n", place.c_str(), seeds);
+  if (!options.plans.empty()) KeepFindings(options, findings);
+  std::printf("%" PRIu64 " seeds, %zu with violations; %" PRIu64 " writes acknowledged, %" PRIu64
+              " observations, %" PRIu64 " of shared reads, %" PRIu64
               " faults, well again after %.1f s at most, %.0f virtual seconds in %.0f s\n",
-              options.seeds, totals.bad, totals.acknowledged, totals.reads, totals.shared_reads,
-              totals.faults, totals.healing_seconds_max, totals.virtual_seconds, seconds);
-  return totals.bad == 0 ? 0 : 1;
+              options.seeds, findings.size(), totals.acknowledged, totals.reads,
+              totals.shared_reads, totals.faults, totals.healing_seconds, totals.virtual_seconds,
+              seconds);
+  return findings.empty() ? 0 : 1;
 }
 
 std::vector<std::string> WorkloadNames() {
@@ -280,6 +247,10 @@ int main(int argc, char** argv) {
       ->check(CLI::PositiveNumber)
       ->needs("--replay")
       ->capture_default_str();
+  app.add_option("--plans", options.plans, "Shrinks each finding to a plan in this directory")
+      ->check(CLI::ExistingDirectory);
+  app.add_flag("--places", options.places,
+               "Counts the seeds that pass the place of each seeded bug");
   app.add_flag("--mutants", options.mutants, "Runs the seeded bugs until each is found");
   app.add_option("--mutant", options.only_mutants, "These of the seeded bugs alone")
       ->delimiter(',')
@@ -296,8 +267,10 @@ int main(int argc, char** argv) {
   if (options.list_features) return tholos::sim::PrintFeatures();
   if (!options.replay.empty()) return tholos::sim::RunPlanFile(options, argv);
   if (!options.scale.empty()) return tholos::sim::PrintScale(options.scale, options.first);
-  if (options.mutants || !options.only_mutants.empty()) {
-    if (!tholos::sim::kHasSeededBugs) return tholos::sim::RunWithSeededBugs(argv);
+  const bool runs_mutants = options.mutants || !options.only_mutants.empty();
+  if ((runs_mutants || options.places) && !tholos::sim::kHasSeededBugs)
+    return tholos::sim::RunWithSeededBugs(argv);
+  if (runs_mutants) {
     return tholos::sim::RunMutants({options.first, options.mutant_seeds_max,
                                     static_cast<int>(options.jobs), options.only_mutants,
                                     options.with, options.without, options.all_mutants});

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/isolated_run.h"
+
 namespace tholos::sim {
 
 MutantSearch::Result MutantSearch::Find(const Mutant& mutant) {
@@ -26,7 +28,7 @@ std::optional<MutantSearch::Failure> MutantSearch::Run(const Mutant& mutant, uin
   for (const std::string feature : {"watch", "transactions"})
     if (std::ranges::count(with, feature) == 0) without.push_back(feature);
   const RunReport report =
-      mutant.run({.seed = seed, .faults = bugs, .with = with, .without = without});
+      RunIsolated(mutant.run, {.seed = seed, .faults = bugs, .with = with, .without = without});
   if (report.violations.empty()) return std::nullopt;
   return Failure{seed, report.violations[0].substr(0, report.violations[0].find('\n'))};
 }

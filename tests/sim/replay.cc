@@ -1,6 +1,7 @@
 #include "tests/sim/replay.h"
 
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "tests/sim/isolated_run.h"
 
 namespace tholos::sim {
 namespace {
@@ -16,7 +18,7 @@ RunReport RunOfPlan(const RunPlan& plan, RunOptions options = {}) {
   options.seed = plan.seed;
   options.faults = {plan.mutant};
   options.replay = &plan;
-  return RunNamed(plan.workload, options);
+  return RunIsolated(std::bind_front(RunNamed, plan.workload), options);
 }
 
 struct FailedRun {
@@ -89,12 +91,9 @@ int ReplayPlan(const RunPlan& plan, uint64_t schedules, const RunOptions& printi
   return 1;
 }
 
-int PrintShrunkPlan(RunPlan plan, uint64_t schedules) {
+std::optional<RunPlan> Shrunk(RunPlan plan, uint64_t schedules) {
   const std::optional<FailedRun> whole = FindExpected(plan, schedules);
-  if (!whole.has_value()) {
-    std::cerr << "the plan does not show the violation in " << schedules << " schedules\n";
-    return 1;
-  }
+  if (!whole.has_value()) return std::nullopt;
   plan = whole->plan;
   if (plan.expect.empty()) plan.expect = WordsOf(whole->violation);
   const auto fails = [schedules](const RunPlan& shorter) -> std::optional<RunPlan> {
@@ -103,7 +102,16 @@ int PrintShrunkPlan(RunPlan plan, uint64_t schedules) {
     std::cerr << failed->plan.steps.size() << " steps: " << failed->violation << "\n";
     return failed->plan;
   };
-  std::cout << ShrinkPlan(std::move(plan), fails).ToText();
+  return ShrinkPlan(std::move(plan), fails);
+}
+
+int PrintShrunkPlan(const RunPlan& plan, uint64_t schedules) {
+  const std::optional<RunPlan> shrunk = Shrunk(plan, schedules);
+  if (!shrunk.has_value()) {
+    std::cerr << "the plan does not show the violation in " << schedules << " schedules\n";
+    return 1;
+  }
+  std::cout << shrunk->ToText();
   return 0;
 }
 

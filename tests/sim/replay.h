@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "tests/sim/workloads/workload.h"
 #include "tests/sim/world/plan.h"
@@ -12,7 +13,8 @@ namespace tholos::sim {
 // happens in some. A plan with one passes at the first schedule that has the expected violation, if that has none without the mutant.
 int ReplayPlan(const RunPlan& plan, uint64_t schedules, const RunOptions& printing);
 
-// Prints a shorter plan with the same violation. Each candidate gets so many schedules to show it.
-int PrintShrunkPlan(RunPlan plan, uint64_t schedules);
+// A shorter plan with the same violation, if there is one. Each candidate gets so many schedules to show it.
+std::optional<RunPlan> Shrunk(RunPlan plan, uint64_t schedules);
+int PrintShrunkPlan(const RunPlan& plan, uint64_t schedules);
 
 }  // namespace tholos::sim

@@ -11,7 +11,7 @@
 
 namespace tholos::sim {
 
-// The seed sets the nodes' options (sim_cluster.cc): 30 has scheduled repair, and 3 and 15 do not.
+// The seed sets the nodes' options (settings.cc): 30 has scheduled repair, and 3 and 15 do not.
 class HealingStory : public CqlStory {
  public:
   explicit HealingStory(uint64_t seed = 3, size_t nodes = 3, int factor = 3,

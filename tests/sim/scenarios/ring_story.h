@@ -23,7 +23,8 @@ class RingStory : public Workload {
   // `datacenters` has an entry for each node. One more machine is spare, in the first datacenter.
   RingStory(const std::vector<std::string>& datacenters, std::string replication,
             const base::SeededBugs& faults = {})
-      : Workload({.seed = 3, .faults = faults}, TopologyOf(datacenters, std::move(replication))) {
+      : Workload({.seed = 3, .faults = faults, .is_scenario = true},
+                 TopologyOf(datacenters, std::move(replication))) {
     EXPECT_TRUE(Start() && CreateTable("rows", "k int PRIMARY KEY"));
     Run("ALTER TABLE t.rows WITH gc_grace_seconds = 10");
     for (int k = 0; k < kRows; ++k) Run(base::StrCat("INSERT INTO t.rows (k) VALUES (", k, ")"));

@@ -19,7 +19,7 @@ using ::testing::IsEmpty;
 class Story : public Workload {
  public:
   Story(int machines, int first, int copies)
-      : Workload({.seed = 3},
+      : Workload({.seed = 3, .is_scenario = true},
                  {.places = std::vector<Place>(static_cast<size_t>(machines)),
                   .first = first,
                   .replication = base::StrCat(

@@ -17,7 +17,8 @@ class CqlStory : public Workload {
   using Level = coordinator::ConsistencyLevel;
 
   CqlStory(std::vector<Place> places, std::string replication, RunOptions options = {.seed = 3})
-      : Workload(options, {.places = std::move(places), .replication = std::move(replication)}) {}
+      : Workload({.seed = options.seed, .faults = options.faults, .is_scenario = true},
+                 {.places = std::move(places), .replication = std::move(replication)}) {}
   CqlStory(size_t nodes, int factor, RunOptions options = {.seed = 3})
       : CqlStory(std::vector<Place>(nodes),
                  base::StrCat("{'class': 'SimpleStrategy', 'replication_factor': ", factor, "}"),

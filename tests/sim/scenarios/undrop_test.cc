@@ -40,7 +40,7 @@ class UndropTest : public ::testing::Test {
   BackupStory story_;
 };
 
-// With this seed the nodes have a clock_skew_max (sim_cluster.cc).
+// With this seed the nodes have a clock_skew_max (settings.cc).
 class UndropWithSkewLimitTest : public UndropTest {
  protected:
   UndropWithSkewLimitTest() : UndropTest(/*seed=*/5) {}

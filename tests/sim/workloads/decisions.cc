@@ -43,10 +43,10 @@ class Decisions : public Workload {
         has_fast_node_(options.seed % 3 == 0),
         nemesis_(cluster(), planner()),
         clients_(simulation()),
-        // Without clock_skew_max (sim_cluster.cc), the fast node purges the notes of request ids.
+        // Without clock_skew_max, the fast node purges the notes of request ids.
         bank_(cluster(), random(),
               {.serial = serial,
-               .request_ids = !has_fast_node_ || options.seed % 5 == 0,
+               .request_ids = !has_fast_node_ || cluster().settings().Has("bounded_clock_skew"),
                .ring_changes = topology.first > 0,
                .pick_node = [this] { return NodeFor("bank"); },
                .violation = [this](std::string what) { Violation(std::move(what)); }}) {

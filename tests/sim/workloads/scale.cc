@@ -29,7 +29,7 @@ Topology OfSize(int nodes) {
 
 class Scale : public Workload {
  public:
-  Scale(int nodes, uint64_t seed) : Workload({.seed = seed}, OfSize(nodes)) {}
+  Scale(int nodes, uint64_t seed) : Workload({.seed = seed, .is_scenario = true}, OfSize(nodes)) {}
 
   bool Run() {
     const base::MonotonicTime start = simulation().now();

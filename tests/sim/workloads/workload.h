@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -25,12 +26,14 @@ struct RunOptions {
   bool print_history = false;
   // If set, the run has its steps and features instead of those of the seed.
   const RunPlan* replay = nullptr;
+  StepObserver on_step = nullptr;
+  bool is_scenario = false;   // Its settings are no random choice (world/settings.h).
+  bool notes_places = false;  // for RunIsolated
 
   uint64_t schedule() const { return replay == nullptr ? 0 : replay->schedule; }
 };
 
-struct RunReport {
-  std::vector<std::string> violations;  // empty: the cluster kept its promises
+struct RunCounts {
   uint64_t trace_hash = 0;
   uint64_t steps = 0;
   uint64_t acknowledged = 0;
@@ -40,7 +43,12 @@ struct RunReport {
   uint64_t shared_reads = 0;  // answers that were another read's (coordinator/read/read_sharing.h)
   double virtual_seconds = 0;
   double healing_seconds = 0;  // from the last fault until all was seen to be well
+};
+
+struct RunReport : RunCounts {
+  std::vector<std::string> violations = {};  // empty: the cluster kept its promises
   std::vector<PlanStep> plan = {};
+  std::set<std::string> places = {};  // of the seeded bugs that the run has passed
 };
 
 // Registers and sets written and read through all nodes while a nemesis kills processes, cuts the

@@ -19,12 +19,13 @@ std::map<std::string, std::vector<uint64_t>> Unread() {
 
 Workload::Workload(const RunOptions& options, const Topology& topology)
     : replication_(topology.replication),
+      planner_(options.seed, options.replay, options.on_step),
       cluster_({.seed = options.seed,
                 .places = topology.places,
                 .first = topology.first,
                 .faults = options.faults,
-                .schedule = options.schedule()}),
-      planner_(options.seed, options.replay) {
+                .schedule = options.schedule(),
+                .planner = options.is_scenario ? nullptr : &planner_}) {
   if (topology.first > 0) operator_.emplace(cluster_, planner_, topology);
   if (options.print_trace) {
     simulation().trace().set_sink([](std::string_view line) {

@@ -73,8 +73,8 @@ class Workload {
   bool WriteUnread();
 
   const std::string replication_;
-  SimCluster cluster_;
   Planner planner_;
+  SimCluster cluster_;
   RunReport report_;
   std::optional<RingOperator> operator_;
   std::optional<base::MonotonicTime> healing_began_;

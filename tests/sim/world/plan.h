@@ -21,6 +21,9 @@ struct PlanStep {
   std::vector<std::string> notes = {};  // what happened next, for the reader
 };
 
+// It is told a step when that begins, and again after each of its notes.
+using StepObserver = std::function<void(const PlanStep&)>;
+
 struct RunPlan {
   std::string workload;
   uint64_t seed = 1;

@@ -7,6 +7,11 @@
 
 namespace tholos::sim {
 
+void Planner::Add(PlanStep step) {
+  steps_.push_back(std::move(step));
+  if (on_step_ != nullptr) on_step_(steps_.back());
+}
+
 std::string_view Planner::KindInReplay(const std::string& name) const {
   const auto step = std::ranges::find(replay_->steps, name, &PlanStep::name);
   return step == replay_->steps.end() ? std::string_view() : step->kind;
@@ -20,19 +25,21 @@ std::optional<Planner::Step> Planner::Next(std::string_view series,
   std::string_view kind = kinds[random.Below(kinds.size())];
   if (replay_ != nullptr) kind = KindInReplay(name);
   if (kind.empty() || std::ranges::count(kinds, kind) == 0) return std::nullopt;
-  steps_.push_back({name, std::string(kind)});
+  Add({name, std::string(kind)});
   return Step{name, kind, random};
 }
 
 bool Planner::HasFeature(std::string_view name, bool drawn) {
   const std::string step = base::StrCat("feature.", name);
   const bool has = replay_ == nullptr ? drawn : KindInReplay(step) == "on";
-  if (has) steps_.push_back({step, "on"});
+  if (has) Add({step, "on"});
   return has;
 }
 
 void Planner::Note(std::string what) {
-  if (!steps_.empty()) steps_.back().notes.push_back(std::move(what));
+  if (steps_.empty()) return;
+  steps_.back().notes.push_back(std::move(what));
+  if (on_step_ != nullptr) on_step_(steps_.back());
 }
 
 base::RandomStream& Planner::StreamOf(Actor actor) {

@@ -32,7 +32,8 @@ class Planner {
   };
 
   // With `replay`, which outlives this, only its steps happen.
-  Planner(uint64_t seed, const RunPlan* replay) : seed_(seed), replay_(replay) {}
+  Planner(uint64_t seed, const RunPlan* replay, StepObserver on_step = nullptr)
+      : seed_(seed), replay_(replay), on_step_(std::move(on_step)) {}
 
   // The next step of a series, such as "fault", or nothing if it is left out. A kind may be listed several times to make it
   // more likely, and an empty one leaves the step out.
@@ -49,10 +50,12 @@ class Planner {
   const std::vector<PlanStep>& steps() const { return steps_; }
 
  private:
+  void Add(PlanStep step);
   std::string_view KindInReplay(const std::string& name) const;
 
   const uint64_t seed_;
   const RunPlan* const replay_;
+  const StepObserver on_step_;
   std::string part_;
   std::map<std::string, int> lengths_;  // of the series
   std::map<std::tuple<std::string, std::string_view, std::string_view>, base::RandomStream>

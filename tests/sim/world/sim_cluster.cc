@@ -23,6 +23,7 @@ base::Endpoint InternodeOf(int n) { return {base::StrCat("10.0.0.", n + 1), 7000
 
 SimCluster::SimCluster(ClusterOptions options)
     : options_(std::move(options)),
+      settings_(options_.seed, options_.planner),
       simulation_({.seed = options_.seed, .schedule = options_.schedule}),
       network_(simulation_),
       wall_clocks_(simulation_) {
@@ -137,33 +138,12 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
       if (members_[n].machine->incarnation() == incarnation) Retire(n);
     });
   };
-  // Small, so that flushes, rotations and compactions happen within a run.
-  options.memtable_bytes_max = 64 << 10;
-  options.memory_shared = options_.seed % 4 == 1;
-  if (options.memory_shared) options.cache_bytes_max = 128 << 10;
-  options.commitlog_segment_bytes = 64 << 10;
-  options.commitlog_bytes_max = 512 << 10;
-  options.mutation_bytes_max = 16 << 10;
-  options.metadata_entries_kept = 50;
+  settings_.ApplyTo(options, incarnation + n);
   options.keeps_reserve_file = options_.disk_bytes != ClusterOptions().disk_bytes;
   options.balance_after = options_.first > 0 ? absl::Seconds(3) : absl::InfiniteDuration();
   options.datacenter = place(n).datacenter;
   options.rack = place(n).rack;
   options.faults = options_.faults;
-  // Clocks are up to an hour off. With the shipped bound such nodes refuse writes that need their
-  // clocks; without it they take them, and nothing may be lost either way.
-  if (options_.seed % 5 != 0) options.clock_skew_max = absl::InfiniteDuration();
-  // Scheduled repair would hide most lost writes from the checkers, so only some seeds have it.
-  options.repair.interval = options_.seed % 4 == 2 ? absl::Seconds(20) : absl::InfiniteDuration();
-  if (options_.seed % 3 != 0) options.repair.page_bytes = 8 << 10;
-  if (options_.seed % 7 < 5) options.repair.skip_bytes_min = 0;
-  if (options_.seed % 7 == 0) options.repair.session_bytes = 32 << 10;
-  // Small tables are then compared by digests between datacenters, too.
-  if (options_.seed % 8 == 6) options.repair.throttled_page_bytes = 2 << 10;
-  // The nodes differ in their sharding, and each changes it at every start.
-  if (options_.seed % 5 == 4) options.sharding_bits = static_cast<int>((incarnation + n) % 3 * 5);
-  if (options_.seed % 6 == 5) options.open_sstables_max = 4;
-  if (options_.seed % 3 != 1) options.merged_stream_bytes_min = 0;
   if (options_.configure) options_.configure(n, options);
   base::FileSystem& files = options.keyring != nullptr ? *member.watched_files : machine.files();
   auto started = co_await node::Node::Start(

@@ -18,6 +18,7 @@
 #include "rpc/sim_network.h"
 #include "rpc/sim_transport.h"
 #include "tests/sim/world/prepared_query.h"
+#include "tests/sim/world/settings.h"
 #include "tests/sim/world/wall_clocks.h"
 
 namespace tholos::sim {
@@ -41,6 +42,7 @@ struct ClusterOptions {
   PreparedCounts* prepared = nullptr;
   uint64_t schedule = 0;
   uint64_t disk_bytes = std::numeric_limits<uint64_t>::max();  // of each machine
+  Planner* planner = nullptr;                                  // records or replays the settings
 };
 
 // Nodes are numbered from 0. Confined to the simulation's thread.
@@ -53,6 +55,7 @@ class SimCluster {
   rpc::SimNetwork& network() { return network_; }
   base::sim::SimNode& machine(int n) { return *members_[n].machine; }
   std::string name(int n) const;
+  const Settings& settings() const { return settings_; }
   uint64_t disk_bytes() const { return options_.disk_bytes; }
   int size() const { return static_cast<int>(members_.size()); }
   const Place& place(int n) const { return options_.places[static_cast<size_t>(n)]; }
@@ -99,6 +102,8 @@ class SimCluster {
   std::vector<std::string> Unanswered() const;
   // What the process that runs on machine n, or ran there last, has counted under `name`.
   uint64_t Counter(int n, const std::string& name) const;
+  // The same for a gauge without labels, and far faster.
+  int64_t Gauge(int n, std::string_view name) { return metrics(n).AddGauge(name, "").value(); }
   base::Metrics& metrics(int n) { return *members_[n].metrics; }
   // All nodes serve and believe each other alive.
   bool AllUp() const;
@@ -157,6 +162,7 @@ class SimCluster {
   void Finish(int n, uint64_t id, absl::StatusOr<cql::QueryResult> result);
 
   ClusterOptions options_;
+  const Settings settings_;
   std::vector<Member> members_;
   std::vector<std::string> errors_;
   std::vector<std::string> late_;

@@ -37,7 +37,9 @@ void ReplaceDirectory(base::sim::DiskImage& disk, const std::string& directory,
       continue;
     }
     const auto file = disk.Open(path, base::OpenMode::kCreate);
-    THOLOS_CHECK(file.ok() && disk.Write(**file, path, 0, *content).ok()) << path;
+    THOLOS_CHECK_OK(file.status());
+    // The disk may be full of another program's files meanwhile, and the copy has no hard links.
+    (*file)->content.Write(0, *content, disk.sequence());
     (*file)->content.Sync(disk.sequence());
   }
   THOLOS_CHECK(disk.SyncDirectory(directory, disk.sequence()).ok());

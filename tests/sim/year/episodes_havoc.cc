@@ -263,7 +263,7 @@ Task<void> Year::Recover() {
   const auto attempt = [&]() -> Task<absl::Status> {
     co_await ReplaceLostNodes();
     for (const int n : world_.Serving()) {
-      if (cluster.Counter(n, "tholos_repair_unrecoverable_tables") > 0)
+      if (cluster.Gauge(n, "tholos_repair_unrecoverable_tables") > 0)
         THOLOS_CO_RETURN_IF_ERROR(co_await admin_.Scrub(n, /*discard=*/true));
     }
     if (!world_.AtRest()) co_return absl::UnavailableError("the cluster is not at rest");

@@ -2,7 +2,9 @@
 #include <map>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/system_schema.h"
 #include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair.h"
 #include "tests/sim/year/disks.h"
@@ -14,14 +16,11 @@ namespace {
 // What a node has of a table, without tombstones and expired values.
 using LiveData = std::map<data::DecoratedKey, data::Partition>;
 
-Task<absl::Status> ReadLiveData(node::Node& node, std::string table, int64_t now_seconds,
+Task<absl::Status> ReadLiveData(node::Node& node, data::TableId table, int64_t now_seconds,
                                 LiveData* live) {
   constexpr data::Timestamp kAny = std::numeric_limits<data::Timestamp>::max();
   auto result = co_await node.engine().Read(
-      {.table = node.cluster()->schema().FindTable(kKeyspace, table)->id,
-       .row_limit = 1 << 30,
-       .bytes_limit = 1 << 30,
-       .now_seconds = now_seconds},
+      {.table = table, .row_limit = 1 << 30, .bytes_limit = 1 << 30, .now_seconds = now_seconds},
       base::Deadline::Infinite());
   if (!result.ok()) co_return result.status();
   for (data::Partition& partition : result->partitions) {
@@ -34,6 +33,13 @@ Task<absl::Status> ReadLiveData(node::Node& node, std::string table, int64_t now
     if (!kept.IsEmpty()) live->emplace(partition.key, std::move(kept));
   }
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> CheckBatchlogIsEmpty(int64_t now_seconds, node::Node& node) {
+  LiveData batches;
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await ReadLiveData(node, coordinator::BatchesTable().id, now_seconds, &batches));
+  co_return batches.empty() ? absl::OkStatus() : absl::UnavailableError("the batchlog has some");
 }
 
 }  // namespace
@@ -163,9 +169,15 @@ Task<void> Year::DamageFile() {
 Task<void> Year::CheckReplicasBecomeEqual() {
   co_await world_.PauseClients();
   // A hint that arrives after the pass would be a new write. So would a fold of counter shards, which
-  // begins with a read of all replicas.
+  // begins with a read of all replicas, and the replay of a batch, which reaches its own node without a message.
+  const Links::Handle hints = world_.links().Add({.verbs = {rpc::Verb::kHint}});
+  for (const int n : world_.Serving()) {
+    co_await world_.Insist("the replay of all logged batches", [this, n] {
+      return world_.Call(n, std::bind_front(CheckBatchlogIsEmpty, world_.now() / kSecond));
+    });
+  }
   const Links::Handle held =
-      world_.links().Add({.verbs = {rpc::Verb::kHint, rpc::Verb::kReplayWrite, rpc::Verb::kReadData,
+      world_.links().Add({.verbs = {rpc::Verb::kReplayWrite, rpc::Verb::kReadData,
                                     rpc::Verb::kReadDigest, rpc::kReadManyVerb}});
   co_await base::SleepFor(absl::Seconds(2));
   if (world_.Has(Feature::kScheduledRepair)) {
@@ -180,8 +192,10 @@ Task<void> Year::CheckReplicasBecomeEqual() {
   for (const std::string table : {"cells", "ledger", "counters", "locks"}) {
     std::map<int, LiveData> nodes;
     for (const int n : world_.Serving()) {
-      const absl::Status read = co_await world_.Call(
-          n, [&](node::Node& node) { return ReadLiveData(node, table, now_seconds, &nodes[n]); });
+      const absl::Status read = co_await world_.Call(n, [&](node::Node& node) {
+        return ReadLiveData(node, node.cluster()->schema().FindTable(kKeyspace, table)->id,
+                            now_seconds, &nodes[n]);
+      });
       if (!read.ok())
         world_.Violation(base::StrCat("n", n, " cannot read ", table, ": ", read.ToString()));
     }

@@ -21,6 +21,25 @@ Task<void> Year::PaxosCuts() {
   co_await Audit();
 }
 
+// The nodes restart one by one, unless a fault has restarted them already.
+Task<void> Year::Upgrade() {
+  const auto is_done = [this] { return world_.Metadata()->FormatLevel() == cluster::kFormatLevel; };
+  if (is_done()) co_return;
+  world_.Note("episode: upgrade");
+  world_.InstallNewRelease();
+  Rules rules = DisturbWrites();
+  if (world_.Chance(0.5)) storm_.Start(absl::Seconds(7));
+  for (const int n : world_.Shuffled(world_.cluster().InUse())) {
+    if (world_.cluster().machine(n).running()) co_await storm_.Kill(n, /*power_loss=*/false);
+    storm_.BootIfDown(n);
+    co_await base::SleepFor(world_.Millis(500, 2000));
+  }
+  rules.clear();
+  co_await storm_.Stop();
+  co_await world_.Await("the end of the upgrade", is_done);
+  co_await Audit();
+}
+
 // All processes stand still while the time passes, so a month costs no more than a second.
 Task<void> Year::Leap(absl::Duration time) {
   SimCluster& cluster = world_.cluster();

@@ -50,6 +50,18 @@ std::string DefinitionOf(const std::string& table) {
                       table == "ledger" ? " AND speculative_retry = 'NEVER'" : "");
 }
 
+std::string TableOptions(const World& world) {
+  std::string options = ChangeLogOption(world);
+  if (world.Has(Feature::kTimeWindows)) {
+    options +=
+        " AND compaction = {'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': "
+        "'MINUTES', 'compaction_window_size': 1}";
+  } else if (world.Has(Feature::kLeveled)) {
+    options += " AND compaction = {'class': 'LeveledCompactionStrategy'}";
+  }
+  return options;
+}
+
 int64_t NumberOf(std::string_view bytes) {
   uint64_t number = 0;
   for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
@@ -161,7 +173,7 @@ Task<void> Tables::EmptyTable() {
     co_return;
   }
   if (!answer.status.ok()) answer = co_await world_.Execute(text);
-  if (drops) answer = co_await world_.Execute(DefinitionOf(table) + ChangeLogOption(world_));
+  if (drops) answer = co_await world_.Execute(DefinitionOf(table) + TableOptions(world_));
   wipes.back().ended = world_.now();
   wipes.back().epoch = answer.epoch;
 }

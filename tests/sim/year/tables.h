@@ -18,6 +18,8 @@ namespace tholos::sim::year {
 
 // The CREATE TABLE statement of cells, ledger, counters or locks.
 std::string DefinitionOf(const std::string& table);
+// The options of a new table that follow from the features, each after " AND ".
+std::string TableOptions(const World& world);
 // Drops `cells` or its restored `copy`, and their views.
 Task<void> DropWithViews(World& world, std::string table);
 // The bytes of a bigint.

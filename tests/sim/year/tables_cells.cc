@@ -143,6 +143,11 @@ Task<void> Tables::ReadCells() {
     text = "SELECT p, c, v, m, e, l FROM y.cells" + WhereRow(partition, range.first_row);
   } else if (world_.Chance(0.3)) {
     text += " ORDER BY c DESC";
+  } else if (world_.Has(Feature::kAggregates) && world_.Chance(0.5)) {
+    // Each group is one row, so the model can judge it.
+    range = {.first_row = 0, .column = 'v'};
+    text = base::StrCat("SELECT p, c, ", world_.Chance(0.5) ? "max" : "min",
+                        "(v) AS v FROM y.cells WHERE p = ", partition, " GROUP BY p, c");
   }
   const SendOptions options{.page_size = world_.Chance(0.2) ? 2u : 100u};
   (void)co_await ReadPartition(world_.NewRequest(world_.AnyNode(), ReadLevel(), text),

@@ -21,13 +21,17 @@ constexpr int64_t kVaultPartitions = 24;
 constexpr int64_t kVaultTtlSeconds = int64_t{40} * 86400;
 constexpr Micros kYearsAgo = kNewYear - kSecond * 86400 * 2000;
 
+std::string VaultValue() { return std::string(60, 'v'); }
+
 }  // namespace
 
 Task<void> Vault::Create(absl::Duration grace) {
   (void)co_await world_.Execute(base::StrCat(
       "CREATE TABLE IF NOT EXISTS y.vault (p bigint, c bigint, v text, PRIMARY KEY (p, c)) WITH "
       "compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 1} AND gc_grace_seconds = ",
-      absl::ToInt64Seconds(grace), ChangeLogOption(world_)));
+      absl::ToInt64Seconds(grace), TableOptions(world_)));
+  if (world_.Has(Feature::kIndexes))
+    (void)co_await world_.Execute("CREATE INDEX IF NOT EXISTS ON y.vault (v)");
   schema_ = world_.Metadata()->schema;
   table_ = schema_->FindTable(kKeyspace, kTable)->id;
 }
@@ -37,7 +41,7 @@ Task<void> Vault::Write(int64_t number, bool again) {
   row.request = world_.NewRequest(
       world_.AnyNode(), world_.Pick<Level>({Level::kOne, Level::kLocalQuorum, Level::kQuorum}),
       base::StrCat("INSERT INTO y.vault (p, c, v) VALUES (", row.partition, ", ", number, ", '",
-                   std::string(60, 'v'), "') USING TIMESTAMP ", row.timestamp, " AND TTL ",
+                   VaultValue(), "') USING TIMESTAMP ", row.timestamp, " AND TTL ",
                    row.expires ? kVaultTtlSeconds : 0));
   const Answer answer = co_await world_.Send(row.request, {.timeout = absl::Milliseconds(700)});
   if (answer.status.ok() && !again) kept_.insert(number);
@@ -185,7 +189,7 @@ Task<absl::Status> Vault::AskForStatus() {
     v1::GetRepairStatusResponse status;
     THOLOS_CO_RETURN_IF_ERROR(co_await world_.Call(
         n, [&](node::Node& node) { return node::FillRepairStatus(node, status); }));
-    if (world_.cluster().Counter(n, "tholos_hints_bytes") > 0)
+    if (world_.cluster().Gauge(n, "tholos_hints_bytes") > 0)
       co_return absl::UnavailableError(base::StrCat("n", n, " has hints"));
     for (const v1::TableRepairStatus& table : status.tables()) {
       const bool waits = table.table() == kTable && (table.overdue() || !table.problem().empty());
@@ -206,8 +210,11 @@ Task<absl::Status> Vault::CheckIfOk() {
       co_return absl::OkStatus();
     }));
   }
-  const Answer answer = co_await world_.Send(
-      world_.NewRequest(world_.AnyNode(), Level::kOne, "SELECT c, v FROM y.vault"));
+  const Answer answer = co_await world_.Send(world_.NewRequest(
+      world_.AnyNode(), Level::kOne,
+      base::StrCat("SELECT c, v FROM y.vault", world_.Sometimes(Feature::kIndexes, 0.7)
+                                                   ? base::StrCat(" WHERE v = '", VaultValue(), "'")
+                                                   : "")));
   THOLOS_CO_RETURN_IF_ERROR(answer.status);
   Rows read;
   for (const auto& row : answer.rows)

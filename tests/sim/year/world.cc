@@ -85,7 +85,7 @@ class NoProcessLog final : public node::ProcessLog {
 }  // namespace
 
 World::World(const RunOptions& options, Coverage* coverage)
-    : planner_(options.seed, options.replay),
+    : planner_(options.seed, options.replay, options.on_step),
       features_(PlanFeatures(options, planner_)),
       faults_(options.faults),
       print_history_(options.print_history),
@@ -128,11 +128,12 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
   std::vector<Place> places;
   for (int n = 0; n < first + kSpareMachines; ++n) {
     const bool second = two && (n < first ? n >= 3 : n % 2 == 0);
-    places.push_back({second ? "dc2" : "dc1", "rack"});
+    places.push_back(
+        {second ? "dc2" : "dc1", Has(Feature::kRacks) ? base::StrCat("rack", n % 3) : "rack"});
   }
   const auto hints_window =
       Pick<absl::Duration>({absl::Minutes(1), absl::Hours(3), absl::Hours(720)});
-  const bool encrypts_late = options.seed % 3 == 0 && !Has(Feature::kBackups);
+  const bool encrypts_late = Has(Feature::kLateEncryption) && !Has(Feature::kBackups);
   return {.seed = options.seed,
           .places = std::move(places),
           .first = first,
@@ -151,6 +152,7 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
                 node.repair.request_time_max = absl::Seconds(5);
                 node.replace_forced = (replace_forced_ & Only(n)) != 0;
                 node.hinted_handoff = hints_;
+                if (has_old_release_) node.known_format_level = cluster::kFormatLevel - 1;
                 node.on_fatal_error = [this, n](const absl::Status& why) {
                   Note(base::StrCat("n", n, " stops for good: ", why.message().substr(0, 80)));
                   if (!havoc_) Violation(why.ToString());
@@ -171,8 +173,11 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
               },
           .prepared = Has(Feature::kPrepared) ? &prepared_ : nullptr,
           .schedule = options.schedule(),
-          // The smaller the disk, the more steps a compaction has.
-          .disk_bytes = (uint64_t{4} << 20) << (options.seed % 3)};
+          .disk_bytes = uint64_t{Has(Feature::kSmallDisks)   ? 4u
+                                 : Has(Feature::kLargeDisks) ? 16u
+                                                             : 8u}
+                        << 20,
+          .planner = &planner_};
 }
 
 void World::AttachSettings(int n, node::NodeOptions& options) {

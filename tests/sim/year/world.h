@@ -137,6 +137,8 @@ class World {
   void SetReplaceForced(int n, bool forced) {
     replace_forced_ = forced ? replace_forced_ | Only(n) : replace_forced_ & ~Only(n);
   }
+  // From their next start on, the nodes know the newest format level.
+  void InstallNewRelease() { has_old_release_ = false; }
   // From their next start on, all nodes repair by themselves.
   void UseHavocSettings(bool hints) {
     havoc_ = true;
@@ -185,6 +187,7 @@ class World {
   const bool print_history_;
   Coverage* const coverage_;
   NodeSet replace_forced_ = 0;
+  bool has_old_release_ = Has(Feature::kUpgrade);
   bool havoc_ = false;
   bool hints_ = true;
   backup::MemoryStores stores_;

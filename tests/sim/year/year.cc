@@ -69,7 +69,9 @@ Task<void> Year::RunEpisodes() {
         std::ranges::find(AllFeatures(), episode->kind, &FeatureInfo::name)->feature);
     // One that does not suit the cluster returns at once.
     if (world_.now() > began) ++episodes;
+    if (world_.Sometimes(kUpgrade, 0.6)) co_await Upgrade();
   }
+  if (world_.Has(kUpgrade)) co_await Upgrade();
   world_.planner().BeginPart("end");
   if (world_.Has(kShrinkToOne)) co_await ShrinkToOne();
   // What the last hints bring must be right too.
@@ -101,8 +103,9 @@ Task<void> Year::SetUp() {
   world_.Note(base::StrCat(cluster.InUse().size(), " nodes, ", replication));
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
   for (const char* table : kTableNames)
-    (void)co_await world_.Execute(DefinitionOf(table) + ChangeLogOption(world_));
+    (void)co_await world_.Execute(DefinitionOf(table) + TableOptions(world_));
   if (world_.Has(Feature::kTransactions)) co_await banks_.SetUp();
+  if (world_.Has(Feature::kDocuments)) co_await documents_.SetUp();
   if (world_.Has(Feature::kBackups)) co_await backups_.SetUp();
   co_await AwaitRest();
 }
@@ -128,6 +131,7 @@ void Year::StartClients() {
   if (world_.Has(kIndexes)) start(1, 3000, [this] { return tables_.SearchCells(); });
   if (world_.Has(kViews)) start(2, 400, [this] { return tables_.UseViews(); });
   if (world_.Has(kViews)) start(1, 400, [this] { return leaderboards_.Play(); });
+  if (world_.Has(kDocuments)) start(1, 1200, [this] { return documents_.Use(); });
   if (world_.Has(kCatalog)) start(1, 15000, [this] { return UseCatalog(world_); });
   if (world_.Has(kTruncate) || world_.Has(kRecreate)) {
     start(1, 10000, [this]() -> Task<void> {

@@ -21,6 +21,7 @@
 #include "tests/sim/year/admin.h"
 #include "tests/sim/year/backups.h"
 #include "tests/sim/year/banks.h"
+#include "tests/sim/year/documents.h"
 #include "tests/sim/year/intent.h"
 #include "tests/sim/year/leaderboards.h"
 #include "tests/sim/year/locks.h"
@@ -123,6 +124,7 @@ class Year {
   Task<void> Purge();
   Task<void> Leap(absl::Duration time);
   Task<void> SnapshotAndDrain();
+  Task<void> Upgrade();
 
   // episodes_loss.cc
   Task<void> LoseRecentWrites(bool rollback);
@@ -169,6 +171,7 @@ class Year {
   Intent intent_{world_, admin_};
   Tables tables_;
   Leaderboards leaderboards_{world_};
+  Documents documents_{world_};
   Locks locks_;
   Backups backups_;
   Storm storm_;
