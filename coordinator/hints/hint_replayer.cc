@@ -248,8 +248,7 @@ replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint
     }
     if (deps_.faults.Has("hints_expire_anew"))
       replica::RestartTtls(&mutation->update, deps_.clock.WallSeconds());
-    if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds(),
-                                 data::IsCounterTable(*table))) {
+    if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds())) {
       metrics.dropped_old.Add();
       deps_.store.NeedsRepair(target, *write, kValuesOutlivedGrace, hint.created_micros);
     }

@@ -11,8 +11,8 @@
 
 namespace tholos::coordinator {
 
-// Removes from `update` all that is live at `now_seconds`. Returns whether there was any. In a
-// table of `counters`, the deletion of folded shards goes too: without their sum it would erase counts.
-bool RemoveLiveValues(data::Partition* update, int64_t now_seconds, bool counters);
+// Removes from `update` all that is live at `now_seconds`. Returns whether there was any. A deletion that only makes room for new
+// elements goes with them: alone it would erase a collection that was overwritten, or the counter shards that were folded.
+bool RemoveLiveValues(data::Partition* update, int64_t now_seconds);
 
 }  // namespace tholos::coordinator

@@ -17,13 +17,21 @@ TEST(LateHintTest, KeepsDeletionsAndExpiredValuesOnly) {
                          .cells = {data::Cell::Value(0, 5, "live"), data::Cell::Tombstone(1, 5, 10),
                                    data::Cell::Expiring(2, 5, "expired", 60, 10)}});
   update.rows.push_back({.clustering = "b", .cells = {data::Cell::Value(0, 5, "live")}});
-  EXPECT_TRUE(RemoveLiveValues(&update, kLateSeconds, /*counters=*/false));
+  EXPECT_TRUE(RemoveLiveValues(&update, kLateSeconds));
   ASSERT_EQ(update.rows.size(), 1);
   const data::Row& left = update.rows.front();
   EXPECT_FALSE(left.LiveAt(0));
   EXPECT_EQ(left.cells.size(), 2);
   EXPECT_EQ(left.complex_deletions.size(), 1);
-  EXPECT_FALSE(RemoveLiveValues(&update, kLateSeconds, /*counters=*/false));
+  EXPECT_FALSE(RemoveLiveValues(&update, kLateSeconds));
+}
+
+TEST(LateHintTest, DropsTheOverwriteOfACollectionWhole) {
+  data::Partition update;
+  update.rows.push_back({.complex_deletions = {{.column = 0, .deletion = {4, 10}}},
+                         .cells = {data::Cell::Value(0, 5, "new").At("key")}});
+  EXPECT_TRUE(RemoveLiveValues(&update, kLateSeconds));
+  EXPECT_TRUE(update.IsEmpty());
 }
 
 TEST(LateHintTest, DropsACounterFoldWholeButKeepsTheDeletionOfACounter) {
@@ -35,7 +43,7 @@ TEST(LateHintTest, DropsACounterFoldWholeButKeepsTheDeletionOfACounter) {
                                                {.column = 1, .deletion = {kCut, 10}}},
                          .cells = {sum}});
   ASSERT_EQ(data::FoldedCut(update.rows.front().cells), kCut);
-  EXPECT_TRUE(RemoveLiveValues(&update, kLateSeconds, /*counters=*/true));
+  EXPECT_TRUE(RemoveLiveValues(&update, kLateSeconds));
   ASSERT_EQ(update.rows.size(), 1);
   ASSERT_EQ(update.rows.front().complex_deletions.size(), 1);
   EXPECT_EQ(update.rows.front().complex_deletions.front().column, 1);
