@@ -41,10 +41,10 @@ bool IsFenced(rpc::Verb verb) {
   }
 }
 
-// These change the receiver's state, and a copy of a member has the ids that they check. Gossip calls CopyCheck itself.
+// These change the state of the receiver or the sender, and a copy of a member has the ids that they check. Gossip calls CopyCheck itself.
 bool TrustsIds(rpc::Verb verb) {
   using enum rpc::Verb;
-  return verb == kLogMessage || verb == kLogPropose || verb == kLogFollow ||
+  return verb == kLogMessage || verb == kLogPropose || verb == kLogFollow || verb == kLogFetch ||
          verb == rpc::kProgressVerb || verb == rpc::kNewAddressVerb;
 }
 
