@@ -154,16 +154,20 @@ base::Task<absl::Status> Batchlog::StoreHere(std::string encoded, base::Deadline
   const absl::Status stored = co_await table_.Put(
       {std::string(id.AsBytes()), std::move(encoded), kStoreTimestamp}, deadline);
   --Here().storing;
+  // A write that has timed out may be in the table all the same.
+  if (stored.ok() || absl::IsDeadlineExceeded(stored)) Here().due[id] = due;
   THOLOS_CO_RETURN_IF_ERROR(stored);
   stored_.Add();
-  Here().due[id] = due;
   co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> Batchlog::RemoveHere(base::Uuid id, base::Deadline deadline) {
-  Here().due.erase(id);
-  co_return co_await table_.Remove(std::string(id.AsBytes()), kRemoveTimestamp,
-                                   deps_.clock.WallSeconds(), deadline);
+  const bool was_stored = Here().due.erase(id) > 0;
+  const absl::Status removed = co_await table_.Remove(std::string(id.AsBytes()), kRemoveTimestamp,
+                                                      deps_.clock.WallSeconds(), deadline);
+  // Otherwise its values would stay until the next start, and outlast a purge. A replay changes nothing, and removes it.
+  if (was_stored && !removed.ok()) Here().due[id] = deps_.clock.Now() + options_.grace;
+  co_return removed;
 }
 
 bool Batchlog::IsEmptyHere() { return Here().due.empty() && Here().storing == 0; }
