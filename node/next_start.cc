@@ -62,7 +62,7 @@ absl::Status CheckPorts(const Config& running, const Config& next) {
 
 absl::StatusOr<NextStart> RehearseStart(const Config& running,
                                         const absl::StatusOr<Config>& config) {
-  THOLOS_RETURN_IF_ERROR(config.status());
+  if (!config.ok()) return config.status();
   THOLOS_RETURN_IF_ERROR(CheckFiles(*config));
   THOLOS_RETURN_IF_ERROR(CheckPorts(running, *config));
   NextStart next{.access = config->access(),

@@ -216,7 +216,7 @@ class KeyServer {
       Route route{.region = region};
       const auto answer = PerformFollowing(curl_.get(), make_last, &route, never_);
       if (answer.ok() && answer->http_status == 200) return answer->body;
-      const absl::Status error =
+      absl::Status error =
           answer.ok()
               ? ErrorOf(last.server, *answer, {token, text, secret, last.headers["authorization"]})
               : answer.status();

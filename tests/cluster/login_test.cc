@@ -75,7 +75,7 @@ TEST_F(Logins, TheRoutesOfOperatorsAreClosedToOtherRoles) {
     EXPECT_EQ(Ask({}, route), grpc::StatusCode::PERMISSION_DENIED) << route;
     EXPECT_EQ(Ask({"clerk", "x:y"}, route) != grpc::StatusCode::PERMISSION_DENIED,
               route.ends_with("/GetSchema") || route.ends_with("/GetActivity") ||
-                  route.ends_with("/GetBackupJob"))
+                  route.ends_with("/GetBackupJob") || route.ends_with("/GetRingChange"))
         << route;
     // Whoever guesses is made to wait.
     if (i % 10 == 0)

@@ -135,7 +135,7 @@ TEST(BackupCut, ReachesACoordinatorThroughAnotherNode) {
     story.unreachable = "n3";
     story.StartClients(/*transactions=*/false);
     std::vector<std::string> ids;
-    for (int i = 0; i < 4; ++i) {
+    for (int i = 0; i < 10; ++i) {
       const BackupStory::Outcome outcome = story.BackUp();
       ExpectOk(outcome);
       ids.push_back(outcome.backup_id);

@@ -138,7 +138,8 @@ class FullNodeTest : public FullClusterTest {
 };
 
 TEST_F(FullNodeTest, ANodeThatAnotherProgramFillsCoordinatesRestartsAndCatchesUp) {
-  FillTo(30);
+  // The spare of a read repair gets all rows of the read again, and must have room for them.
+  FillTo(10);
   FillWithOtherFiles(2);
   for (int i = 0; i < 200; ++i) ExpectOk(InsertNext(Level::kQuorum, 2));
   EXPECT_THAT(InsertNext().ToString(), HasSubstr("no space for new data"));

@@ -37,7 +37,7 @@ void ReplaceDirectory(base::sim::DiskImage& disk, const std::string& directory,
       continue;
     }
     const auto file = disk.Open(path, base::OpenMode::kCreate);
-    THOLOS_CHECK_OK(file.status());
+    THOLOS_CHECK(file.ok()) << file.status();
     // The disk may be full of another program's files meanwhile, and the copy has no hard links.
     (*file)->content.Write(0, *content, disk.sequence());
     (*file)->content.Sync(disk.sequence());
