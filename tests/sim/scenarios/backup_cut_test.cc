@@ -27,6 +27,7 @@ class Transfers : public BackupStory {
     cluster().network().SetFilter([this](const rpc::SimNetwork::Sent& sent) {
       if (sent.verb == rpc::kBackupVerb && sent.from == "n0" && sent.to == unreachable)
         return absl::InfiniteDuration();
+      if (sent.verb == rpc::kBackupVerb && sent.to == late) return absl::Milliseconds(100);
       return absl::Microseconds(random_.Below(10'000));
     });
     for (int client = 0; client < 6; ++client) Send(client % nodes_);
@@ -46,6 +47,7 @@ class Transfers : public BackupStory {
 
   int failed = 0;
   std::string unreachable;  // for the steps of n0's backups
+  std::string late;         // gets each step long after the others
 
  private:
   std::string Statement() {
@@ -128,26 +130,19 @@ TEST(BackupCut, CompletesABatchThatHasFailedHalfway) {
   }
 }
 
+// n2 takes its snapshot last. Unless n3 pauses, n2 then has halves of the batches that n3 has begun meanwhile.
 TEST(BackupCut, ReachesACoordinatorThroughAnotherNode) {
   for (const bool seeded : {false, true}) {
     backup::MemoryStores stores(1);
     Transfers story(stores, 3, {seeded ? "pause_not_forwarded" : ""}, 4, 3);
     story.unreachable = "n3";
+    story.late = "n2";
     story.StartClients(/*transactions=*/false);
-    std::vector<std::string> ids;
-    for (int i = 0; i < 10; ++i) {
-      const BackupStory::Outcome outcome = story.BackUp();
-      ExpectOk(outcome);
-      ids.push_back(outcome.backup_id);
-    }
+    const BackupStory::Outcome outcome = story.BackUp();
+    ExpectOk(outcome);
     story.End();
-    bool whole = true;
-    for (size_t i = 0; i < ids.size(); ++i) {
-      const std::string copy = base::StrCat("copy", i);
-      ExpectOk(story.RestoreTables({.id = ids[i], .names = {"t"}, .as = copy}));
-      whole &= story.IsWhole(copy);
-    }
-    EXPECT_EQ(whole, !seeded);
+    ExpectOk(story.RestoreTables({.id = outcome.backup_id, .names = {"t"}, .as = "copy"}));
+    EXPECT_EQ(story.IsWhole("copy"), !seeded);
   }
 }
 

@@ -126,6 +126,7 @@ class BackupStory {
     const auto result = Query(select, level, n);
     if (!result.ok()) return std::string(result.status().message());
     const auto& rows = std::get<cql::RowsResult>(result->result);
+    EXPECT_EQ(rows.paging_state, "") << "more than a page: " << select;
     std::vector<std::string> lines;
     for (const auto& row : cql::DecodeRows(rows)) {
       std::string& line = lines.emplace_back();
