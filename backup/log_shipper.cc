@@ -412,6 +412,12 @@ Task<absl::Status> LogShipper::ShipRound(const std::atomic<bool>& stop) {
   co_return sent;
 }
 
+Task<absl::Status> LogShipper::ShipTo(base::Uuid stream) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await Ship());
+  if (cursor_.has_value() && cursor_->stream == stream) co_return absl::OkStatus();
+  co_return absl::UnavailableError("its log does not continue that of the backup");
+}
+
 // Running ----------------------------------------------------------------------------------------
 
 // Unshipped segments must not fill the disk, however long a round hangs.

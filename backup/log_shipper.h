@@ -41,6 +41,8 @@ class LogShipper {
   Task<void> BeginChain();
   // Ships everything that was accepted before the call.
   Task<absl::Status> Ship() { return ShipRound(stop_); }
+  // The same, and it fails unless that has gone to this stream.
+  Task<absl::Status> ShipTo(base::Uuid stream);
   // Records durably that the table gets data that is in no commit log.
   Task<absl::Status> NoteLoad(data::TableId table);
 

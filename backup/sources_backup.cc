@@ -121,7 +121,10 @@ class BackupSources {
     const bool ships = is_own_ && !schedule.log_stream.IsNil();
     std::vector<ring::NodeId> nodes;
     if (ships && schedule.log_stream == backup_.manifest.log_stream) nodes = peers.LiveMembers();
-    const auto answers = co_await peers.RunOnAll(nodes, Step::kShipLog, "", job_);
+    // A node may begin a new stream meanwhile. The end of its old one is then not the present.
+    const std::string stream(
+        context_.faults.Has("new_stream_unnoticed") ? "" : schedule.log_stream.AsBytes());
+    const auto answers = co_await peers.RunOnAll(nodes, Step::kShipLog, stream, job_);
     THOLOS_CO_ASSIGN_OR_RETURN(index_, co_await ReadLogIndex(store_, backup_.manifest.log_stream));
     if (!context_.faults.Has("abandoned_history_followed")) index_ = index_.Since(backup_.manifest);
     if (!ships || schedule.location != request_.location) co_return absl::OkStatus();

@@ -140,8 +140,10 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     }
     case Step::kForget:
       co_return Empty(co_await pieces_.Forget(std::move(body)));
-    case Step::kShipLog:
-      co_return Empty(co_await shipper_.Ship());
+    case Step::kShipLog: {
+      const auto stream = base::Uuid::FromBytes(body);
+      co_return Empty(co_await (stream.ok() ? shipper_.ShipTo(*stream) : shipper_.Ship()));
+    }
     case Step::kWindow:
       co_return context_.window_error;
     case Step::kCancel:

@@ -1,4 +1,5 @@
 // A backup and a cluster snapshot hold each transaction and each logged batch whole or not at all.
+#include "backup/schedule.h"
 #include "gmock/gmock.h"
 #include "rpc/verbs/backup.h"
 #include "tests/sim/scenarios/backup_story.h"
@@ -251,6 +252,42 @@ TEST(RestoreDefaults, ARecoveryHasTheShippedLogsUnlessABackupIsNamed) {
   EXPECT_EQ(story.Totals(), "10,10");
   ExpectOk(story.RestoreTables({.id = id}));
   EXPECT_EQ(story.Totals(), "5,5");
+}
+
+// The restore asks n2 for its log only after the nodes have begun a new stream. The old one ends in the future.
+TEST(RestoreDefaults, AnAbandonedLogStreamIsNotThePresent) {
+  for (const bool seeded : {false, true}) {
+    backup::MemoryStores stores(1);
+    BackupStory story(stores, 3, 3, "datacenter1", ClusterOptions().disk_bytes, nullptr, 0,
+                      {seeded ? "new_stream_unnoticed" : ""});
+    const auto step_clocks = [&story](absl::Duration step) {
+      for (int n = 0; n < 3; ++n) story.cluster().wall_clocks().Step(n, step);
+    };
+    story.CreateRows(3);
+    ExpectOk(story.SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));
+    step_clocks(absl::Minutes(5));
+    story.Pass(absl::Minutes(1));
+    ExpectOk(story.BackUp());
+    story.Pass(absl::Seconds(10));
+    step_clocks(-absl::Minutes(5));
+    story.Insert(1, 1);
+    const auto stream = [&story] {
+      return backup::Schedule::Of(*story.cluster().node(2)->metadata().metadata()).log_stream;
+    };
+    const base::Uuid abandoned = stream();
+    story.Pass(absl::Seconds(25));
+    ASSERT_EQ(stream(), abandoned);
+    story.cluster().network().SetFilter([&](const rpc::SimNetwork::Sent& sent) {
+      if (sent.verb != rpc::kBackupVerb || sent.from != "n0" || stream() != abandoned)
+        return absl::ZeroDuration();
+      return absl::Seconds(sent.to == "n1" ? 7 : 9);
+    });
+    const BackupStory::Outcome outcome = story.RestoreTables(
+        {.at_micros = BackupStory::Restore::kLatest, .names = {"t.rows"}, .as = "t.copy"});
+    story.cluster().network().SetFilter(nullptr);
+    EXPECT_EQ(outcome.status.ok() && story.Rows("SELECT k FROM t.copy").empty(), seeded)
+        << outcome.status << outcome.lines;
+  }
 }
 
 }  // namespace
