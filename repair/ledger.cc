@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/costly_check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -31,6 +32,16 @@ cluster::SealedFile LedgerFile(const Context& context) {
 // A table has at most 2^16 marked intervals of 16 bytes.
 cluster::SealedFile MarksFile(const Context& context) {
   return {.path = context.directory + "/repair.marks", .magic = "THOLREPM"};
+}
+
+// A token that the node no longer shares has kNever.
+bool NoTimeFalls(const PassTimes& before, const PassTimes& after) {
+  const auto holds = [&](const auto& step) {
+    const int64_t time = after.At(step.first);
+    return time == kNever || time >= before.At(step.first);
+  };
+  return before.steps == after.steps ||
+         (std::ranges::all_of(before.steps, holds) && std::ranges::all_of(after.steps, holds));
 }
 
 }  // namespace
@@ -126,7 +137,10 @@ void Ledger::Change(const data::TableId& table, const std::function<void(TableRe
   const base::MutexLock lock(&mutex_);
   TableRecord& record = records_[table];
   const TokenSet lost_before = record.unrecoverable;
+  const PassTimes proven_before = base::runs_costly_checks ? record.proofs.times : PassTimes();
   change(record);
+  THOLOS_COSTLY_CHECK(NoTimeFalls(proven_before, record.proofs.times))
+      << "the pass that proves a horizon goes back";
   // Watchers may have received rows that no replica has any more.
   if (TokenSet lost = replica::Minus(record.unrecoverable, lost_before);
       !lost.empty() && context_.engine != nullptr) {
@@ -311,7 +325,7 @@ base::Task<absl::Status> Ledger::LimitHorizon(data::TableId table, data::Token t
 
 std::string Ledger::Encode(uint32_t version) const {
   const base::MutexLock lock(&mutex_);
-  return EncodeRecords({node_, records_}, version);
+  return EncodeRecords(node_, records_, version);
 }
 
 base::Task<absl::Status> Ledger::SaveIfDue() {

@@ -33,7 +33,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     THOLOS_CHECK(repair::DecodeStanding(repair::Encode(*standing)).ok());
   for (const uint32_t version : {1U, 2U, 3U, repair::kLedgerVersion}) {
     if (const auto records = repair::DecodeRecords(bytes, version))
-      THOLOS_CHECK(repair::DecodeRecords(repair::EncodeRecords(*records), repair::kLedgerVersion)
+      THOLOS_CHECK(repair::DecodeRecords(repair::EncodeRecords(records->node, records->tables),
+                                         repair::kLedgerVersion)
                        .has_value());
   }
   const std::vector<uint64_t> own = {1, 2, 3};

@@ -115,18 +115,19 @@ replica::Arrivals ForAllRows(replica::Arrivals arrivals) {
   return arrivals;
 }
 
-std::string EncodeRecords(const Records& records, uint32_t version) {
+std::string EncodeRecords(const NodeRecord& own, const std::map<data::TableId, TableRecord>& tables,
+                          uint32_t version) {
   std::string out;
-  base::PutSignedVarint(&out, records.node.mark);
-  base::PutSignedVarint(&out, records.node.crash_seconds);
-  base::PutVarint(&out, records.node.silent.size());
-  for (const auto& [node, witness] : records.node.silent) {
+  base::PutSignedVarint(&out, own.mark);
+  base::PutSignedVarint(&out, own.crash_seconds);
+  base::PutVarint(&out, own.silent.size());
+  for (const auto& [node, witness] : own.silent) {
     out += node.AsBytes();
     base::PutSignedVarint(&out, witness.mark);
     base::PutU8(&out, witness.needed ? 1 : 0);
   }
-  if (version > 2) PutClockStarts(&out, records.node.starts);
-  for (const auto& [table, record] : records.tables) {
+  if (version > 2) PutClockStarts(&out, own.starts);
+  for (const auto& [table, record] : tables) {
     out += table.AsBytes();
     PutPassTimes(&out, record.passes);
     replica::PutTokenSet(&out, record.gap.tokens);

@@ -146,7 +146,8 @@ struct Records {
 inline constexpr uint32_t kLedgerVersion = 4;
 // Below this format level a node writes version 2, which has no proofs, starts and horizon limits.
 inline constexpr uint32_t kProofsLevel = 12;
-std::string EncodeRecords(const Records& records, uint32_t version = kLedgerVersion);
+std::string EncodeRecords(const NodeRecord& own, const std::map<data::TableId, TableRecord>& tables,
+                          uint32_t version = kLedgerVersion);
 // Returns nothing if the bytes are malformed.
 std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version);
 

@@ -116,7 +116,8 @@ TEST(Records, Version2HasItsPassesAsProofs) {
   record.proofs.Raise(all, 1000, {{{}, 11}});
   record.arrivals = {{.rows = 5}};
   for (const uint32_t version : {2, 3}) {
-    Records read = DecodeRecords(EncodeRecords(records, version), version).value_or(Records());
+    Records read = DecodeRecords(EncodeRecords(records.node, records.tables, version), version)
+                       .value_or(Records());
     EXPECT_EQ(read.node.starts.size(), version - 2);
     EXPECT_EQ(read.tables[{}].proofs.times.At(7), version == 2 ? 900 : 1000);
     EXPECT_EQ(read.tables[{}].proofs.MarkOf({}, 7), version == 2 ? kUnlimited : 11);
@@ -129,7 +130,8 @@ TEST(Records, HorizonLimitsAreStoredFromVersion4) {
   records.tables[{}].horizon_limits.Set({{5, 9}}, 900);
   for (const uint32_t version : {2, 3, 4}) {
     const Records read =
-        DecodeRecords(EncodeRecords(records, version), version).value_or(Records());
+        DecodeRecords(EncodeRecords(records.node, records.tables, version), version)
+            .value_or(Records());
     ASSERT_EQ(read.tables.size(), 1);
     const PassTimes& limits = read.tables.at({}).horizon_limits;
     EXPECT_EQ(limits.At(7), version == 4 ? 900 : kNoHorizonLimit);

@@ -78,6 +78,7 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
   const auto promise =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     DecisionState state = DecisionOf(message.place, found, now_seconds);
+    promises_.Found(message.place, state);
     const Verdict verdict = JudgePrepare(state, message.ballot);
     promised_to_reader = state.promised.moment == state.latest() && IsReaders(state.promised);
     answer = {.promised = verdict != Verdict::kRefused,
@@ -101,6 +102,7 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
     answer.promised = message.ballot.moment == data::kNoTimestamp && promised_to_reader;
     co_return answer;
   }
+  promises_.Granted(message.place, message.ballot);
   // After the promise: whatever an older ballot has written by now is among the rows of a quorum, and
   // it can write nothing new.
   auto rows = deps_.faults.Has("promise_after_rows")
@@ -124,6 +126,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
   const auto accept =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     const DecisionState state = DecisionOf(message.place, found, now_seconds);
+    promises_.Found(message.place, state);
     Verdict verdict = JudgeAccept(state, message.ballot);
     // Streaming may have brought another proposer's proposal with the same timestamp.
     const bool is_another = verdict == Verdict::kAlready && state.proposal != message.proposal;
@@ -141,6 +144,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
                                      Use::kWrite))
           .status());
   THOLOS_CO_RETURN_IF_ERROR(CheckRingUnchanged(request));
+  if (answer.accepted) promises_.Granted(message.place, message.ballot);
   co_return answer;
 }
 
@@ -186,6 +190,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::GrantIfUnchanged(
   const auto update =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     const DecisionState state = DecisionOf(place, found, now_seconds);
+    promises_.Found(place, state);
     const bool unchanged = deps_.faults.Has("state_not_compared") ? ballot.moment > state.latest()
                                                                   : IsAsExpected(state, message);
     answer = {.accepted = unchanged &&
@@ -200,6 +205,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::GrantIfUnchanged(
       (co_await deps_.replica.Update(ReadDecision(place, requests, now_seconds), update, request))
           .status());
   THOLOS_CO_RETURN_IF_ERROR(CheckRingUnchanged(request));
+  if (answer.accepted) promises_.Granted(place, ballot);
   co_return answer;
 }
 

@@ -8,6 +8,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "replica/decisions.h"
+#include "replica/promise_check.h"
 #include "replica/read_holds.h"
 #include "replica/replica.h"
 #include "replica/timestamp_source.h"
@@ -61,6 +62,7 @@ class Acceptor {
 
   const Deps deps_;
   ReadHolds holds_;
+  PromiseCheck promises_{deps_.clock, deps_.cluster};
 };
 
 }  // namespace tholos::replica

@@ -18,10 +18,8 @@ double WidthOfRange(const data::TokenRange& range) {
   return width == 0 ? 0x1p64 : static_cast<double>(width);
 }
 
-bool SameNodes(ReplicaSet a, ReplicaSet b) {
-  std::sort(a.begin(), a.end());
-  std::sort(b.begin(), b.end());
-  return a == b;
+bool SameNodes(const ReplicaSet& a, const ReplicaSet& b) {
+  return std::ranges::is_permutation(a, b);
 }
 
 // Appends a range, or extends the last one if the same nodes keep it.

@@ -128,15 +128,15 @@ void SimNetwork::Send(Packet packet, Verb verb) {
     packet.to_instance = listener->second;
   }
   packet.reset_epoch = ResetEpoch(link);
-  Transmit(link, packet);
   const LinkFaults& faults = FaultsOf(link);
-  if (link.first == link.second || faults.duplicates == 0) return;
+  if (link.first == link.second || faults.duplicates == 0) return Transmit(link, std::move(packet));
+  Transmit(link, packet);
   if (!random_.Chance(faults.duplicates)) return;
   ++counts_.duplicated;
   Transmit(link, packet);
 }
 
-void SimNetwork::Transmit(const Link& link, const Packet& packet) {
+void SimNetwork::Transmit(const Link& link, Packet packet) {
   const bool loopback = link.first == link.second;
   const LinkFaults& faults = FaultsOf(link);
   if (!loopback && (cut_.contains(link) || (faults.loss > 0 && random_.Chance(faults.loss)))) {
@@ -155,8 +155,9 @@ void SimNetwork::Transmit(const Link& link, const Packet& packet) {
   const auto clog = clogged_until_.find(link);
   if (clog != clogged_until_.end() && clog->second > arrival) arrival = clog->second + Delay(link);
   bytes_on_way_[{link, packet.stream_class}] += packet.frame.size();
-  simulation_.At(arrival, base::StrCat("message ", link.first, " > ", link.second),
-                 [this, link, packet]() mutable { Arrive(link, std::move(packet)); });
+  simulation_.At(
+      arrival, base::StrCat("message ", link.first, " > ", link.second),
+      [this, link, packet = std::move(packet)]() mutable { Arrive(link, std::move(packet)); });
 }
 
 void SimNetwork::Arrive(const Link& link, Packet packet) {

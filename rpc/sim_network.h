@@ -137,7 +137,7 @@ class SimNetwork {
   bool QueueFull(const SimTransport& from, const Endpoint& to, Verb verb, size_t bytes);
   // To whoever listens at `packet.to` now, or, if it is given, to `to_instance` alone.
   void Send(Packet packet, Verb verb);
-  void Transmit(const Link& link, const Packet& packet);
+  void Transmit(const Link& link, Packet packet);
   void Arrive(const Link& link, Packet packet);
   void Refuse(const Packet& packet);
   // All pending calls from `instance` to `to` break, after a while.

@@ -9,6 +9,7 @@
 #include "base/backoff.h"
 #include "base/byte_words.h"
 #include "base/check.h"
+#include "base/costly_check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/tombstone_gc.h"
@@ -417,6 +418,12 @@ bool Table::MayDrop(const std::vector<uint64_t>& generations) const {
 Task<absl::Status> Table::DropExpired(std::vector<uint64_t> generations) {
   const PurgeGuard::Installing installing(purge_guard_, NewestOf(generations));
   if (!MayDrop(generations)) co_return absl::CancelledError("something as old was written");
+  THOLOS_COSTLY_CHECK(std::ranges::all_of(parts_, [&](const Part& part) {
+    const sstable::TableStatistics& statistics = part.table->metadata().statistics;
+    return !absl::c_linear_search(generations, part.generation()) || statistics.tombstones == 0 ||
+           statistics.max_local_deletion_seconds <
+               GcBeforeSeconds({part.live.held.front().first, part.live.held.back().last});
+  })) << "a dropped file has tombstones beyond the horizon";
   THOLOS_CO_RETURN_IF_ERROR(
       co_await files_->Install({.shard = options_.shard, .removed = generations}));
   Remove(generations);

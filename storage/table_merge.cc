@@ -200,8 +200,12 @@ class Table::Merger {
     sstable::CompactionOptions options = table_.OutputOptions();
     options.inputs = step.inputs;
     options.merged_expiry = MergedExpiry();
-    if (watch != nullptr)
-      options.purgeable_before = std::bind_front(&PurgeWatch::PurgeableBefore, watch);
+    if (watch != nullptr) {
+      options.purgeable_before = [watch, tokens = step.tokens](const data::DecoratedKey& key) {
+        THOLOS_CHECK(tokens.Contains(key.token)) << "a purge goes by the horizon of other tokens";
+        return watch->PurgeableBefore(key);
+      };
+    }
     const data::DroppedCells& dropped = table_.dropped_cells();
     if (std::ranges::any_of(Inputs(),
                             [this](const Part* part) { return table_.MayHaveDroppedCells(*part); }))

@@ -1,6 +1,6 @@
 #include "base/sim/sim_loop.h"
 
-#include <iterator>
+#include <algorithm>
 #include <utility>
 
 #include "base/async/scheduler.h"
@@ -48,7 +48,10 @@ void SimLoop::Deliver(Work work) {
     return;
   }
   const auto* source = static_cast<SimLoop*>(CurrentOrNull());
-  inboxes_[source == nullptr ? 0 : source->id_].push_back(std::move(work));
+  const uint32_t sender = source == nullptr ? 0 : source->id_;
+  std::deque<Work>& inbox = inboxes_[sender];
+  if (inbox.empty()) senders_.insert(std::ranges::lower_bound(senders_, sender), sender);
+  inbox.push_back(std::move(work));
 }
 
 void SimLoop::Ready(std::coroutine_handle<> handle) { ReadyFor(CurrentOwner(), handle); }
@@ -71,7 +74,7 @@ void SimLoop::RunPiece() {
   scheduler_->EndPiece();
 }
 
-bool SimLoop::Runnable() const { return scheduler_->size() > 0 || !inboxes_.empty() || TimerDue(); }
+bool SimLoop::Runnable() const { return scheduler_->size() > 0 || !senders_.empty() || TimerDue(); }
 
 MonotonicTime SimLoop::NextTimerGlobal() const { return clock_.GlobalTimeOf(NextTimer()); }
 
@@ -79,7 +82,7 @@ void SimLoop::RunOne(RandomStream& random) {
   Enter enter(this);
   const size_t timer_choices = TimerDue() ? 1 : 0;
   const size_t ready_choices = scheduler_->size() == 0 ? 0 : 1;
-  size_t choice = random.Below(timer_choices + ready_choices + inboxes_.size());
+  size_t choice = random.Below(timer_choices + ready_choices + senders_.size());
   Trace& trace = simulation_.trace();
   if (choice < timer_choices) {
     trace.Fold(simulation_.now(), name_, "timers");
@@ -91,11 +94,12 @@ void SimLoop::RunOne(RandomStream& random) {
     trace.Fold(simulation_.now(), name_, "resume", scheduler_->size());
     return RunPiece();
   }
-  const auto inbox = std::next(inboxes_.begin(), choice - ready_choices);
-  trace.Fold(simulation_.now(), name_, "posted", inbox->first, inbox->second.size());
-  auto work = std::move(inbox->second.front());
-  inbox->second.pop_front();
-  if (inbox->second.empty()) inboxes_.erase(inbox);
+  const auto sender = senders_.begin() + static_cast<std::ptrdiff_t>(choice - ready_choices);
+  std::deque<Work>& inbox = inboxes_[*sender];
+  trace.Fold(simulation_.now(), name_, "posted", *sender, inbox.size());
+  auto work = std::move(inbox.front());
+  inbox.pop_front();
+  if (inbox.empty()) senders_.erase(sender);
   if (work.owner.work_class != WorkOwner::kNode) {
     Queue(std::move(work));
     if (scheduler_->size() == 1) RunPiece();
@@ -111,6 +115,7 @@ void SimLoop::DropQueues() {
   // A destructor may post again: that is dropped at once, as the loop has crashed.
   auto dropped = std::move(inboxes_);
   inboxes_.clear();
+  senders_.clear();
 }
 
 void SimLoop::Crash(const std::vector<SimLoop*>& loops) {

@@ -47,7 +47,10 @@ class SimLoop final : public Loop {
   static void Crash(const std::vector<SimLoop*>& loops);
 
  private:
-  bool TimerDue() const { return NextTimer() <= clock_.Now(); }
+  bool TimerDue() const {
+    const MonotonicTime next = NextTimer();
+    return next != MonotonicTime::Infinite() && next <= clock_.Now();
+  }
   void Deliver(Work work);
   void Queue(Work work);
   void RunPiece();
@@ -60,8 +63,9 @@ class SimLoop final : public Loop {
   const int shard_;
   const std::unique_ptr<Scheduler> scheduler_;
   const std::unique_ptr<StarvationCheck> starvation_;
-  // What each loop (by id; 0: the world) has posted here, in order; none is empty.
+  // What each loop (by id; 0: the world) has posted here, in order.
   std::map<uint32_t, std::deque<Work>> inboxes_;
+  std::vector<uint32_t> senders_;  // of the inboxes that are not empty, ascending
 };
 
 }  // namespace tholos::base::sim
