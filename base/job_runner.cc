@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/errors.h"
+#include "base/job_pace.h"
 #include "base/strings.h"
 
 namespace tholos::base {
@@ -69,13 +70,14 @@ Task<void> Job::Run(std::shared_ptr<Job> self, Step step) {
     return options.jitter == nullptr ? time : time * (0.5 + options.jitter->Unit());
   };
   Event& trigger = options.trigger == nullptr ? job.timer_ : *options.trigger;
-  job.pause_ = options.at_once ? absl::ZeroDuration() : options.period;
+  const absl::Duration period = job_pace ? options.period * job_pace(options.name) : options.period;
+  job.pause_ = options.at_once ? absl::ZeroDuration() : period;
   while (!job.runner_.stopping()) {
     if (job.pause_ > absl::ZeroDuration())
       co_await trigger.WaitUntil(clock.Now() + jittered(job.pause_));
     if (job.runner_.stopping()) break;
     trigger.Reset();
-    job.pause_ = options.period;
+    job.pause_ = period;
     job.rest_ = absl::ZeroDuration();
     job.skipped_ = false;
     const MonotonicTime began = clock.Now();

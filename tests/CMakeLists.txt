@@ -63,6 +63,7 @@ add_library(tholos_year_sim STATIC
   sim/year/episodes_havoc.cc
   sim/year/episodes_identity.cc
   sim/year/episodes_loss.cc
+  sim/year/episodes_overlap.cc
   sim/year/episodes_ring.cc
   sim/year/episodes_sickness.cc
   sim/year/episodes_unattended.cc
@@ -76,6 +77,7 @@ add_library(tholos_year_sim STATIC
   sim/year/locks.cc
   sim/year/banks.cc
   sim/year/replication.cc
+  sim/year/side_tables.cc
   sim/year/storm.cc
   sim/year/tables.cc
   sim/year/tables_cells.cc

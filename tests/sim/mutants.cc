@@ -1,6 +1,7 @@
 #include "tests/sim/mutants.h"
 
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_format.h"
+#include "absl/time/time.h"
 #include "base/check.h"
 #include "tests/sim/mutant_search.h"
 #include "tests/sim/workloads/workload.h"
@@ -353,20 +356,29 @@ const Mutant kMutants[] = {
      .run = RunWatch},
 };
 
-constexpr char kRow[] = "%-26s  %-34s  %5s  %5s  %.240s\n";
+constexpr char kRow[] = "%-26s  %-34s  %5s  %5s  %6s  %.240s\n";
 
 bool IsChosen(const Mutant& mutant, const MutantsOptions& options) {
   if (options.only.empty()) return options.all || !mutant.rare;
   return std::find(options.only.begin(), options.only.end(), mutant.name) != options.only.end();
 }
 
+double CpuSecondsOfRuns() {
+  rusage usage = {};
+  THOLOS_CHECK(getrusage(RUSAGE_CHILDREN, &usage) == 0);
+  return absl::ToDoubleSeconds(absl::DurationFromTimeval(usage.ru_utime) +
+                               absl::DurationFromTimeval(usage.ru_stime));
+}
+
 bool IsFound(const Mutant& mutant, MutantSearch& search) {
+  const double began = CpuSecondsOfRuns();
   const MutantSearch::Result result = search.Find(mutant);
   const auto& failure = result.found ? result.found : result.fails_without_bug;
   std::printf(kRow, mutant.name,
               result.fails_without_bug ? "FAILS WITHOUT THE MUTANT" : mutant.what,
               std::to_string(result.seeds_tried).c_str(),
               failure ? std::to_string(failure->seed).c_str() : "",
+              absl::StrFormat("%.1f", CpuSecondsOfRuns() - began).c_str(),
               failure ? failure->violation.c_str() : "NOT FOUND");
   std::fflush(stdout);
   return result.found.has_value();
@@ -392,7 +404,7 @@ std::vector<std::string> MutantNames() {
 }
 
 int RunMutants(const MutantsOptions& options) {
-  std::printf(kRow, "mutant", "", "seeds", "seed", "found by");
+  std::printf(kRow, "mutant", "", "seeds", "seed", "CPU s", "found by");
   std::fflush(stdout);
   // Shared with the children.
   void* const page = mmap(nullptr, sizeof(std::atomic<size_t>), PROT_READ | PROT_WRITE,

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "base/job_pace.h"
+#include "base/sim/sim_loop.h"
 #include "base/strings.h"
 #include "data/read.h"
 #include "node/monitor/failure_log.h"
@@ -27,6 +29,12 @@ SimCluster::SimCluster(ClusterOptions options)
       simulation_({.seed = options_.seed, .schedule = options_.schedule}),
       network_(simulation_),
       wall_clocks_(simulation_) {
+  if (settings_.Has("uneven_timers")) {
+    base::job_pace = [this](std::string_view job) {
+      const auto& loop = static_cast<const base::sim::SimLoop&>(base::Loop::Current());
+      return 0.6 + simulation_.Stream(base::StrCat(job, " on ", loop.name())).Unit();
+    };
+  }
   members_.resize(options_.places.size());
   for (int n = 0; n < size(); ++n) {
     members_[n].in_use = options_.first == 0 || n < options_.first;
@@ -80,6 +88,7 @@ void SimCluster::CutDatacenters(int from, int to) {
 }
 
 SimCluster::~SimCluster() {
+  base::job_pace = nullptr;
   for (Member& member : members_) {
     member.pending.clear();
     if (member.machine->running()) member.machine->Kill();

@@ -153,12 +153,16 @@ Task<absl::Status> Admin::Repair(std::string table) {
   request.set_end(data::kMinToken);
   request.set_incremental(world_.Chance(0.8));
   const int n = world_.AnyNode();
+  // A step whose message is lost waits for an hour. A real connection would break instead.
+  const Micros limit = world_.now() + (30 * kSecond);
   do {
     v1::RepairRangeResponse response;
     THOLOS_CO_RETURN_IF_ERROR(co_await Run(n, "RepairRange", [&](node::Node& node) {
       return node::RunRepairRange(node, NodeClock(), request, response);
     }));
     request.set_cursor(response.cursor());
+    if (world_.now() > limit && !request.cursor().empty())
+      co_return absl::DeadlineExceededError("the repair does not end");
   } while (!request.cursor().empty());
   co_return absl::OkStatus();
 }
@@ -307,7 +311,11 @@ Task<absl::Status> Admin::Drain(int n) {
   if (!cluster.serving(n)) co_return absl::UnavailableError("the node does not serve");
   const auto status = std::make_shared<std::optional<absl::Status>>();
   cluster.machine(n).Spawn(DrainAndReport(cluster.node(n), status));
-  co_await world_.Await("the end of a drain", [&] { return status->has_value(); });
+  const uint64_t incarnation = cluster.machine(n).incarnation();
+  co_await world_.Await("the end of a drain", [&] {
+    return status->has_value() || !cluster.machine(n).running() ||
+           cluster.machine(n).incarnation() != incarnation;
+  });
   const absl::Status drained = status->value_or(absl::UnknownError("the drain did not end"));
   if (drained.ok()) world_.NoteCommand("Drain");
   co_return drained;

@@ -1,6 +1,7 @@
 // Havoc: several nodes lose data at once, while others are down, the ring changes and clocks are wrong.
 // Such faults can destroy acknowledged writes, so havoc ends the run, and only vault.h judges it.
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/async/when_all.h"
@@ -42,6 +43,7 @@ Task<void> Year::Havoc() {
   world_.Note(base::StrCat(replication, ", grace ", absl::FormatDuration(havoc_.grace)));
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
   co_await vault_.Create(havoc_.grace);
+  co_await side_tables_.Create(havoc_.grace);
   watchers_.Add("y.vault");
   world_.UseHavocSettings(/*hints=*/world_.Chance(0.3));
   for (const int n : world_.cluster().InUse()) world_.cluster().Kill(n);
@@ -49,6 +51,7 @@ Task<void> Year::Havoc() {
   for (const int n : world_.cluster().InUse()) storm_.BootIfDown(n);
   co_await AwaitRest();
   co_await vault_.Insert(60, /*with_ttl=*/true);
+  co_await side_tables_.Write();
   co_await Recover();
   if (world_.Has(Feature::kBusyTable)) co_await KeepTableBusy();
   if (world_.Has(Feature::kSilentLoss)) co_await LoseRowsSilently();
@@ -56,6 +59,21 @@ Task<void> Year::Havoc() {
   co_await WreakHavoc();
   co_await Recover();
   co_await watchers_.CheckCopies();
+  co_await CheckSideTables();
+}
+
+Task<void> Year::WriteInHavoc() {
+  co_await vault_.Insert(15);
+  co_await side_tables_.Write();
+}
+
+Task<void> Year::CheckSideTables() {
+  co_await side_tables_.Check(std::popcount(havoc_.struck) <= 1 && !havoc_.has_ring_change);
+  if ((co_await side_tables_.CompareView()).ok()) co_return;
+  co_await Leap(absl::Minutes(20));
+  co_await Recover();
+  co_await world_.Insist(
+      "the sweep of the view", [this] { return side_tables_.CompareView(); }, absl::Seconds(3));
 }
 
 Task<void> Year::FlushSome(double compacting) {
@@ -86,7 +104,7 @@ Task<void> Year::PrepareHavoc() {
     (void)co_await world_.Execute(base::StrCat("ALTER TABLE y.vault WITH comment = '", n, "'"));
   }
   co_await vault_.Delete(15);
-  co_await vault_.Insert(15);
+  co_await WriteInHavoc();
   co_await FlushSome(0);
   if (world_.Chance(0.2)) co_return;
   co_await Leap(havoc_.grace + absl::Seconds(40));
@@ -141,7 +159,7 @@ Task<void> Year::WreakHavoc() {
   }
   Rules rules = DisturbWrites();
   if (!clocks_first && world_.Has(Feature::kClockSteps)) co_await StepClocks();
-  co_await vault_.Insert(15);
+  co_await WriteInHavoc();
   co_await vault_.Delete(6);
   co_await base::SleepFor(world_.Chance(0.2) ? absl::Seconds(12) : world_.Millis(0, 2000));
   co_await FlushSome(0.4);
@@ -150,7 +168,7 @@ Task<void> Year::WreakHavoc() {
       world_.links().Add({.verbs = {rpc::kRepairVerb}, .delay = world_.Millis(0, 400)}));
   for (int strikes = world_.Pick<int>({0, 1, 1, 2, 2}), i = 0; i < strikes; ++i) {
     co_await Strike(/*may_roll_back=*/i == 0 || !world_.Has(Feature::kHavocInChange));
-    co_await vault_.Insert(15);
+    co_await WriteInHavoc();
     if (i == 0 && world_.Has(Feature::kHavocInChange)) co_await BeginAnyRingChange();
     co_await base::SleepFor(world_.Millis(0, 4000));
     for (const int n : world_.Serving()) {
@@ -170,6 +188,7 @@ Task<void> Year::Strike(bool may_roll_back) {
   victims.resize(std::min(victims.size(), forks ? 7 : world_.Pick<size_t>({1, 1, 2, 2, 3})));
   NodeSet struck = 0;
   for (const int n : victims) struck |= Only(n);
+  havoc_.struck |= struck;
   const auto strike = [&](int n) {
     std::vector kinds = {kBlowRollback, kBlowRollback,        kBlowCutLog,
                          kBlowDamage,   kBlowDeleteDirectory, kBlowDeath};
@@ -214,6 +233,7 @@ Task<void> Year::Strike(bool may_roll_back) {
 Task<void> Year::BeginAnyRingChange() {
   SimCluster& cluster = world_.cluster();
   if (world_.Serving().empty() || RingIsChanging()) co_return;
+  havoc_.has_ring_change = true;
   // A change streams from a quorum, and does not wait for a leaving replica that is down.
   if (havoc_.away != 0) co_await vault_.Suffer(world_.Metadata(), 0, havoc_.away, [] {});
   const int n = world_.AnyNode();

@@ -63,6 +63,8 @@ Task<void> Year::BeginLoss(int n) {
 Task<void> Year::EndLoss() {
   co_await world_.PauseClients();
   co_await world_.Insist("the restoring of lost data", [this] { return admin_.CheckRepaired(0); });
+  if (Overlaps(world_.timeline().ring_changes, world_.now(), world_.now()))
+    co_await AwaitEndOfRingChange();
   world_.timeline().damages.back().ended = world_.now();
   if (!world_.Has(Feature::kTrustDamagedNode)) co_await RepairAll();
   co_await Audit();
@@ -135,6 +137,7 @@ Task<void> Year::LoseRecentWrites(bool rollback) {
   }
   if (world_.Chance(0.5)) world_.ResumeClients();
   co_await AwaitRest();
+  if (world_.Sometimes(kOverlap, 0.6)) co_await BeginFurtherChange(/*may_leave=*/true);
   co_await count();
   world_.ResumeClients();
   co_await base::SleepFor(absl::Seconds(2));
@@ -160,9 +163,13 @@ Task<void> Year::DamageFile() {
   storm_.BootIfDown(n);
   co_await AwaitRest();
   world_.ResumeClients();
+  if (world_.Sometimes(Feature::kOverlap, 0.6)) co_await BeginFurtherChange(/*may_leave=*/true);
   co_await base::SleepFor(absl::Seconds(3));
   co_await world_.PauseClients();
-  co_await world_.Insist("a scrub", [this, n] { return admin_.Scrub(n); });
+  const auto scrub = [&]() -> Task<absl::Status> {
+    co_return cluster.in_use(n) ? co_await admin_.Scrub(n) : absl::OkStatus();
+  };
+  co_await world_.Insist("a scrub", scrub);
   co_await EndLoss();
 }
 

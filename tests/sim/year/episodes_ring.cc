@@ -11,8 +11,6 @@
 namespace tholos::sim::year {
 namespace {
 
-constexpr size_t kNodesMax = 7;
-
 std::vector<rpc::Verb> MetadataVerbs() {
   return {rpc::Verb::kLogMessage, rpc::Verb::kLogFetch, rpc::Verb::kLogFollow, rpc::Verb::kLogRead,
           rpc::Verb::kEpoch};
@@ -52,6 +50,11 @@ void Year::RingChangeBegins(bool loses_replicas) {
 }
 
 Task<void> Year::RingChangeEnds() {
+  co_await AwaitEndOfRingChange();
+  co_await Audit();
+}
+
+Task<void> Year::AwaitEndOfRingChange() {
   co_await storm_.Stop();
   co_await AwaitRest();
   Timeline& timeline = world_.timeline();
@@ -61,11 +64,15 @@ Task<void> Year::RingChangeEnds() {
     span.ended = world_.now();
     locks_.RetireKeys(/*local_only=*/true);
   }
-  co_await Audit();
 }
 
 Task<void> Year::ChangeRing(Begin begin, std::optional<int> subject, bool may_cancel) {
   RingChangeBegins(/*loses_replicas=*/false);
+  const Overlap overlap = DrawOverlap();
+  if (overlap == Overlap::kLongPause) {
+    co_await ChangeRingOverLongPause(std::move(begin));
+    co_return co_await RingChangeEnds();
+  }
   const bool overtakes = world_.Sometimes(Feature::kSlowWrites, 0.35);
   Rules rules = overtakes ? Rules() : DisturbWrites();
   // A simulated node streams its data in milliseconds. This keeps the change open after it has.
@@ -87,6 +94,7 @@ Task<void> Year::ChangeRing(Begin begin, std::optional<int> subject, bool may_ca
     co_await base::SleepFor(world_.Millis(500, 1500));
     co_await begin();
     ledger_burst_ = false;
+    co_await RunOverlap(overlap);
     if (may_cancel && world_.Sometimes(Feature::kCancel, 0.5)) co_await CancelSoon(subject);
     (void)co_await world_.Within(absl::Seconds(8), [this] { return !RingIsChanging(); });
   };

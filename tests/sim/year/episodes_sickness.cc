@@ -42,18 +42,17 @@ Task<void> DemandQuorums(World& world, int sick, Micros end) {
   }
 }
 
-// All operations that begin before `end` complete at about that time.
-Task<void> HangDisk(World& world, int n, Micros end) {
-  base::sim::DiskFaults& faults = world.cluster().machine(n).files().faults();
+}  // namespace
+
+Task<void> Year::HangDisk(int n, Micros end) {
+  base::sim::DiskFaults& faults = world_.cluster().machine(n).files().faults();
   faults.stalls = 1;
-  while (world.now() < end) {
-    faults.stall = absl::Microseconds(end - world.now());
+  while (world_.now() < end) {
+    faults.stall = absl::Microseconds(end - world_.now());
     co_await base::SleepFor(absl::Milliseconds(100));
   }
   faults.stalls = 0;
 }
-
-}  // namespace
 
 Task<void> Year::SickNode() {
   SimCluster& cluster = world_.cluster();
@@ -75,7 +74,7 @@ Task<void> Year::SickNode() {
   const Micros end = world_.now() + (world_.random().Between(15, 35) * kSecond);
   const auto how = world_.Pick<std::string>({"hangs", "crawls", "fails", ""});
   Rules rules;
-  if (how == "hangs") world_.Spawn(HangDisk(world_, sick, end));
+  if (how == "hangs") world_.Spawn(HangDisk(sick, end));
   if (how == "crawls")
     disk = {
         .stalls = 1,

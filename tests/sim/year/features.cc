@@ -88,6 +88,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kMissingDirectory, "missing_directory", 0.4, "A node starts without the disk of one directory, which may be lost for good."},
     {kSickNode, "sick_node", 0.6, "A disk hangs, crawls or fails for long, or only some peers reach a node. QUORUM must work through the others."},
     {kUnattendedRemoval, "unattended_removal", 0.3, "With remove_dead_after, two nodes are cut off, and then one dies for good."},
+    {kOverlap, "overlap", 0.4, "A ring change meets restarts, a second change, a hanging disk, a repair, a long pause or a restoring node."},
 
     {kScheduledRepair, "scheduled_repair", 0.5, "Nodes repair by themselves. Otherwise only the operator does."},
     {kPurgeUnrepaired, "purge_unrepaired", 0.4, "The operator does not repair before gc_grace_seconds pass."},
@@ -100,6 +101,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kDrill, "drill", 0.7, "With backups: restores in place, merges, undrops and prunes meet gaps, bad objects, rollbacks and clock jumps."},
     {kHavoc, "havoc", 0.8, "At the end several nodes lose data at once, while others are down."},
     {kHavocInChange, "havoc_in_change", 0.4, "The ring changes while nodes are restoring, and they lose more."},
+    {kHavocClients, "havoc_clients", 0.6, "The seed's counters, transactions and views also go through havoc."},
     {kClockSteps, "clock_steps", 0.4, "In havoc some or all clocks step by minutes or days, in either direction."},
     {kForks, "forks", 0.15, "In havoc all running nodes are rolled back, to copies with different schemas."},
     {kBusyTable, "busy_table", 0.15, "In havoc a pass takes longer than the table's repair interval."},

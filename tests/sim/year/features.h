@@ -90,6 +90,7 @@ enum class Feature : uint8_t {
   kMissingDirectory,
   kSickNode,
   kUnattendedRemoval,
+  kOverlap,
   // What is left to the repair that nodes do by themselves.
   kScheduledRepair,
   kPurgeUnrepaired,
@@ -102,6 +103,7 @@ enum class Feature : uint8_t {
   kDrill,
   kHavoc,
   kHavocInChange,
+  kHavocClients,
   kClockSteps,
   kForks,
   kBusyTable,

@@ -451,8 +451,12 @@ Task<absl::Status> World::Call(int n, Command command) {
       RunCommand(cluster_.node(n), std::move(command), &base::Loop::Current(), completion));
   ++requests_open_[static_cast<size_t>(n)];
   std::optional<absl::Status> status;
-  while (!status.has_value() && machine.running() && machine.incarnation() == incarnation)
+  const Micros limit = now() + absl::ToInt64Microseconds(kLivenessMax);
+  while (!status.has_value() && machine.running() && machine.incarnation() == incarnation) {
+    if (now() > limit)
+      Violation(base::StrCat("n", n, " does not answer a command", DescribeCluster()));
     status = co_await completion->WaitUntil(driver_.clock().Now() + 4 * kPoll);
+  }
   --requests_open_[static_cast<size_t>(n)];
   co_return status.value_or(absl::UnavailableError("the node died before it answered"));
 }

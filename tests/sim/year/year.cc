@@ -85,6 +85,18 @@ Task<void> Year::RunEpisodes() {
   co_await CheckReplicasBecomeEqual();
   co_await watchers_.CheckCopies();
   watchers_.Stop();
+  co_await CheckAccountsReturnToZero();
+}
+
+Task<void> Year::CheckAccountsReturnToZero() {
+  for (const char* gauge : {"tholos_coordinator_read_bytes", "tholos_commitlog_pending_bytes",
+                            "tholos_internode_background_waiting_bytes", "tholos_ring_bytes_left",
+                            "tholos_index_build_bytes", "tholos_compactions_running"}) {
+    for (const int n : world_.Serving()) {
+      co_await world_.Await(base::StrCat("the return to zero of ", gauge, " on n", n),
+                            [&] { return world_.cluster().Counter(n, gauge) == 0; });
+    }
+  }
 }
 
 Task<void> Year::SetUp() {

@@ -10,6 +10,7 @@
 //   storm.h              background faults; links.h and disks.h have the means
 //   drill.h              the recovery drill, with a model of its own
 //   vault.h              the checkers of havoc, which hold under any number of faults
+//   side_tables.h        counters, transactions and a view in havoc
 //   episodes_*.cc        the episodes, with the faults that are aimed at them
 #pragma once
 
@@ -26,6 +27,7 @@
 #include "tests/sim/year/leaderboards.h"
 #include "tests/sim/year/locks.h"
 #include "tests/sim/year/replication.h"
+#include "tests/sim/year/side_tables.h"
 #include "tests/sim/year/storm.h"
 #include "tests/sim/year/tables.h"
 #include "tests/sim/year/vault.h"
@@ -51,6 +53,7 @@ class Year {
  private:
   using Rules = std::vector<Links::Handle>;
   using Begin = std::function<Task<void>()>;
+  static constexpr size_t kNodesMax = 7;
 
   // year.cc
   Task<void> Script();
@@ -61,6 +64,8 @@ class Year {
   Task<void> Maintain();
   Task<void> RotateKeys();
   void CheckKeyStreams();
+  // The clients are paused.
+  Task<void> CheckAccountsReturnToZero();
   // Returns when the cluster is at rest; it is a violation if it never is.
   Task<void> AwaitRest();
   // Pauses the clients, checks all tables at rest, and resumes the clients.
@@ -92,10 +97,18 @@ class Year {
   Task<void> OvertakeWrites();
   void RingChangeBegins(bool loses_replicas);
   Task<void> RingChangeEnds();
+  Task<void> AwaitEndOfRingChange();
   bool RingIsChanging();
   std::optional<int> SpareMachine(int datacenter, NodeSet taken = 0);
   // Whether enough nodes stay without these.
   bool CanSpare(NodeSet gone);
+
+  // episodes_overlap.cc
+  enum class Overlap : uint8_t { kNone, kRestarts, kRingChange, kSickDisk, kRepair, kLongPause };
+  Overlap DrawOverlap();
+  Task<void> RunOverlap(Overlap overlap);
+  Task<void> BeginFurtherChange(bool may_leave);
+  Task<void> ChangeRingOverLongPause(Begin begin);
 
   // episodes_deaths.cc
   struct Dead {
@@ -142,6 +155,8 @@ class Year {
 
   // episodes_sickness.cc
   Task<void> SickNode();
+  // All operations that begin before `end` complete at about that time.
+  Task<void> HangDisk(int n, Micros end);
 
   // episodes_havoc.cc
   struct HavocState {
@@ -149,11 +164,15 @@ class Year {
     std::map<int, DirectoryCopy> copies;
     std::map<int, absl::Duration> steps;  // of the clocks that are wrong
     NodeSet away = 0;
+    NodeSet struck = 0;
     bool has_death = false;
+    bool has_ring_change = false;
   };
   Task<void> Havoc();
   Task<void> PrepareHavoc();
   Task<void> WreakHavoc();
+  Task<void> WriteInHavoc();
+  Task<void> CheckSideTables();
   Task<void> Strike(bool may_roll_back);
   Task<void> BeginAnyRingChange();
   Task<void> StepClocks();
@@ -176,6 +195,7 @@ class Year {
   Backups backups_;
   Storm storm_;
   Vault vault_;
+  SideTables side_tables_{world_};
   Watchers watchers_{world_, &tables_};
   Banks banks_{world_};
   HavocState havoc_;
