@@ -426,7 +426,8 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
       co_await RecordArrivals(context_, ledger_, table, updates, step.cut_off_seconds));
   Reply reply;
   if (const auto shadowing = Shadowing(session->uncompared, updates);
-      !shadowing.empty() && !context_.faults.Has("old_tombstones_unshared"))
+      !shadowing.empty() && !context_.faults.Has("old_tombstones_unshared") &&
+      !context_.faults.Has("tombstones_not_compared"))
     reply.payload = data::EncodePartitions(shadowing);
   for (size_t next = 0; next < updates.size();) {
     THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
