@@ -84,6 +84,8 @@ class Indexes : public Workload {
       if (!CreateIndexes()) return Finish();
     }
     nemesis_.Start();
+    if (planner().HasFeature("lossy_writes", simulation().Stream("lossy_writes").Chance(0.5)))
+      LoseWrites();
     for (int i = 0; i < kReaders; ++i) {
       clients_.Start([this](Clients::Next next) {
         Wanted wanted;
@@ -98,6 +100,7 @@ class Indexes : public Workload {
     });
     simulation().RunFor(kLoad);
     clients_.Stop();
+    cluster().network().SetFilter(nullptr);
     nemesis_.StopAndHeal();
     HealingBegins();
     report().faults = nemesis_.faults();
@@ -118,6 +121,17 @@ class Indexes : public Workload {
 
   bool CreateIndexes() {
     return Execute("CREATE INDEX by_v ON t.rows (v)") && Execute("CREATE INDEX by_w ON t.rows (w)");
+  }
+
+  // Each coordinator's writes miss another replica, so that no replica has all of a row.
+  void LoseWrites() {
+    cluster().network().SetFilter([this](const rpc::SimNetwork::Sent& sent) {
+      const int from = sent.from.back() - '0';
+      const bool lost = sent.verb == rpc::Verb::kHint ||
+                        (sent.verb == rpc::Verb::kWrite && !sent.answer &&
+                         sent.to == cluster().name((from + 1) % cluster().size()));
+      return lost ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
   }
 
   // One column, so that each may be new at other replicas; or the row is deleted.
