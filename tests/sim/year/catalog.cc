@@ -86,6 +86,9 @@ Task<void> RunCatalogSteps(World& world, bool roles) {
 }  // namespace
 
 Task<void> UseCatalog(World& world) {
+  // The doctor must answer by its deadline, whichever nodes are away.
+  (void)co_await world.Send(
+      world.NewRequest(world.AnyNode(), Level::kOne, "SELECT * FROM system_views.findings"));
   co_await RunCatalogSteps(world, /*roles=*/false);
   co_await RunCatalogSteps(world, /*roles=*/true);
 }

@@ -8,8 +8,12 @@ namespace tholos::sim::year {
 namespace {
 
 constexpr int64_t kPlayers = 8;
+// Each of its scores is a conditional write.
+constexpr int kConditionalGame = 3;
 
-Level LevelOfGame(int game) { return game == 0 ? Level::kQuorum : Level::kLocalQuorum; }
+Level LevelOfGame(int game) {
+  return game == 0 || game == kConditionalGame ? Level::kQuorum : Level::kLocalQuorum;
+}
 
 }  // namespace
 
@@ -26,7 +30,8 @@ Task<void> Leaderboards::Play() {
               "NOT NULL AND c IS NOT NULL AND v IS NOT NULL PRIMARY KEY (p, v, c)";
     (void)co_await world_.Send(define);
   }
-  const int game = world_.Chance(0.5) ? 0 : 1 + define->datacenter;
+  int game = world_.Chance(0.5) ? 0 : 1 + define->datacenter;
+  if (world_.Has(Feature::kLwt) && world_.Chance(0.2)) game = kConditionalGame;
   std::vector<Task<void>> requests;
   for (int i = 0; i < 2; ++i) {
     requests.push_back(Score(node, game));
@@ -41,7 +46,8 @@ Task<void> Leaderboards::Score(int node, int game) {
   const int64_t score = world_.NextValue() * (world_.Chance(0.5) ? 1 : -1);
   const RequestPtr request = world_.NewRequest(
       node, LevelOfGame(game),
-      base::StrCat("UPDATE y.scores SET v = ", score, " WHERE p = ", game, " AND c = ", cell.row));
+      base::StrCat("UPDATE y.scores SET v = ", score, " WHERE p = ", game, " AND c = ", cell.row,
+                   game == kConditionalGame ? " IF v != 0" : ""));
   ModelOf(game).Add({.request = request, .cells = CellRange::Of(cell), .value = score});
   if ((co_await world_.Send(request)).status.ok()) ++world_.report().acknowledged;
 }

@@ -48,6 +48,7 @@ class Tables {
 
   // tables_ledger.cc
   Task<void> WriteLedger();
+  Task<void> AggregateLedger();
   Task<void> DeleteFromLedger();
   Task<LedgerRow> InsertIntoLedger(int n, int64_t partition, Level level, absl::Duration timeout);
   Task<void> ReadLedger(int n, int64_t partition, absl::Duration timeout);

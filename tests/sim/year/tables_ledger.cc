@@ -95,6 +95,24 @@ Task<void> Tables::ReadLedger(int n, int64_t partition, absl::Duration timeout) 
                                &ledger_[static_cast<size_t>(partition)], {}, {.timeout = timeout});
 }
 
+// The replicas compute this. A maximum names its row, and says that no greater one is there.
+Task<void> Tables::AggregateLedger() {
+  const RequestPtr request = world_.NewRequest(world_.AnyNode(), Level::kQuorum,
+                                               "SELECT p, max(v) FROM y.ledger GROUP BY p");
+  const Answer answer = co_await world_.Send(request);
+  if (!answer.status.ok()) co_return;
+  ++world_.report().reads;
+  std::map<int64_t, int64_t> maxima;
+  for (const auto& row : answer.rows)
+    maxima[NumberOf(row[0].value_or(""))] = NumberOf(row[1].value_or(""));
+  for (int64_t p = 0; p < kLedgerPartitions; ++p) {
+    const int64_t greatest = maxima[p];
+    const Cells found = greatest == 0 ? Cells() : Cells{{{greatest, 'v'}, greatest}};
+    Report("ledger", ledger_[static_cast<size_t>(p)].Check(
+                         *request, {.first_row = 0, .column = 'v'}, found, greatest));
+  }
+}
+
 // A coordinator that is a replica answers a read at ONE itself.
 Task<Cells> Tables::ReadReplica(int n, int64_t partition) {
   Cells found;

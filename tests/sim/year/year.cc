@@ -141,6 +141,7 @@ void Year::StartClients() {
   if (world_.Has(kLwt)) start(2, 800, [this] { return locks_.Use(); });
   if (world_.Has(kTransactions)) start(3, 900, [this] { return banks_.Use(); });
   if (world_.Has(kIndexes)) start(1, 3000, [this] { return tables_.SearchCells(); });
+  if (world_.Has(kAggregates)) start(1, 4000, [this] { return tables_.AggregateLedger(); });
   if (world_.Has(kViews)) start(2, 400, [this] { return tables_.UseViews(); });
   if (world_.Has(kViews)) start(1, 400, [this] { return leaderboards_.Play(); });
   if (world_.Has(kDocuments)) start(1, 1200, [this] { return documents_.Use(); });
