@@ -77,9 +77,11 @@ absl::Status CheckOneCluster(const std::vector<Candidate>& found) {
   return clusters.size() == 1 ? absl::OkStatus() : absl::FailedPreconditionError(message);
 }
 
-// After the clocks have gone back, several streams can have logs of one time.
+// After the clocks have gone back, several streams can have logs of one time. The newest stream counts as soon as it has passed
+// that time, even if its logs have a hole or are not shipped yet. Otherwise an older history would be restored in its place.
 Task<absl::StatusOr<std::string>> ChooseByReach(Store& store, std::vector<Candidate> found,
-                                                std::vector<std::string> names, int64_t at_micros) {
+                                                std::vector<std::string> names, int64_t at_micros,
+                                                base::Uuid own_stream) {
   std::set<base::Uuid> streams;
   std::erase_if(found, [&streams](const Candidate& each) {
     return !streams.insert(each.manifest.log_stream).second;
@@ -91,6 +93,12 @@ Task<absl::StatusOr<std::string>> ChooseByReach(Store& store, std::vector<Candid
                                co_await ReadBackup(store, each.manifest.id));
     THOLOS_CO_ASSIGN_OR_RETURN(LogIndex index, co_await ReadLogIndex(store, backup.log_stream));
     index = index.Since(backup);
+    const auto is_past = [at_micros](const auto& round) { return round.to_micros >= at_micros; };
+    if (&each == &found.front() &&
+        (backup.log_stream == own_stream || std::ranges::any_of(index.rounds, is_past))) {
+      best = {at_micros, backup.id};
+      continue;
+    }
     THOLOS_CO_ASSIGN_OR_RETURN(const Reach reach,
                                co_await ReachOf(store, index, backup, names, at_micros));
     if (reach.last_micros == at_micros && best.first == at_micros) {
@@ -156,7 +164,8 @@ Task<absl::StatusOr<bool>> NewestBackupHasLogs(Store& store, RestoreRequest requ
   co_return !found.front().manifest.log_stream.IsNil();
 }
 
-Task<absl::StatusOr<std::string>> ChooseBackup(Store& store, Job& job, RestoreRequest request) {
+Task<absl::StatusOr<std::string>> ChooseBackup(Store& store, Job& job, RestoreRequest request,
+                                               base::Uuid own_stream) {
   if (!request.id.empty()) co_return request.id;
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<Candidate> found, co_await FindCandidates(store, request));
   THOLOS_CO_RETURN_IF_ERROR(CheckOneCluster(found));
@@ -168,7 +177,7 @@ Task<absl::StatusOr<std::string>> ChooseBackup(Store& store, Job& job, RestoreRe
     co_return found.front().manifest.id;
   }
   co_return co_await ChooseByReach(store, std::move(found), request.NamesWithRoles(),
-                                   *request.at_micros);
+                                   *request.at_micros, own_stream);
 }
 
 }  // namespace tholos::backup

@@ -280,7 +280,11 @@ std::string BackupIdOf(const std::string& origin) {
 
 Task<absl::StatusOr<Sources>> SourcesOfBackup(Context& context, Peers& peers, Job& job,
                                               Store& store, RestoreRequest request, LogWork work) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::string id, co_await ChooseBackup(store, job, request));
+  base::Uuid own_stream;
+  if (request.at_micros <= context.NowMicros() && !context.faults.Has("unshipped_time_unseen"))
+    own_stream = Schedule::Of(*context.cluster.metadata()).log_stream;
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string id,
+                             co_await ChooseBackup(store, job, request, own_stream));
   THOLOS_CO_ASSIGN_OR_RETURN(BackupManifest manifest, co_await ReadBackup(store, id));
   THOLOS_CO_ASSIGN_OR_RETURN(cluster::Metadata metadata,
                              cluster::Metadata::Decode(manifest.metadata));

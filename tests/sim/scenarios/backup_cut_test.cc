@@ -1,4 +1,5 @@
 // A backup and a cluster snapshot hold each transaction and each logged batch whole or not at all.
+#include "absl/strings/match.h"
 #include "backup/schedule.h"
 #include "gmock/gmock.h"
 #include "rpc/verbs/backup.h"
@@ -287,6 +288,44 @@ TEST(RestoreDefaults, AnAbandonedLogStreamIsNotThePresent) {
     story.cluster().network().SetFilter(nullptr);
     EXPECT_EQ(outcome.status.ok() && story.Rows("SELECT k FROM t.copy").empty(), seeded)
         << outcome.status << outcome.lines;
+  }
+}
+
+// The logs of the first time are complete. Those of the second are first not shipped, and then have a hole.
+TEST(RestoreDefaults, ATimeThatWasShownTwiceIsNeverGuessed) {
+  for (const bool seeded : {false, true}) {
+    backup::MemoryStores stores(1);
+    BackupStory story(stores, 3, 3, "datacenter1", ClusterOptions().disk_bytes, nullptr, 0,
+                      {seeded ? "unshipped_time_unseen" : ""});
+    story.CreateRows(3);
+    ExpectOk(story.SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));
+    story.Pass(absl::Minutes(6));
+    for (int n = 0; n < 3; ++n) story.cluster().wall_clocks().Step(n, -absl::Minutes(5));
+    story.Pass(absl::Minutes(2));
+    const BackupStory::Outcome second = story.BackUp();
+    ExpectOk(second);
+    story.Insert(1, 1);
+    BackupStory::Restore request{
+        .at_micros = story.Now(), .names = {"t.rows"}, .as = "t.copy", .plan_only = true};
+    const auto is_refused = [&] {
+      const absl::Status status = story.RestoreTables(request).status;
+      return absl::StrContains(status.message(), second.backup_id + "   the second time");
+    };
+    const auto before = stores.objects;
+    EXPECT_EQ(is_refused(), !seeded);
+
+    request.id = second.backup_id;
+    request.plan_only = false;
+    ExpectOk(story.RestoreTables(request));
+    EXPECT_EQ(story.Totals("t.copy"), "1,1");
+
+    std::erase_if(stores.objects, [&before](const auto& object) {
+      return object.first.ends_with(".last") && !before.contains(object.first);
+    });
+    story.Pass(absl::Seconds(10));
+    request.id.clear();
+    request.as = "t.other";
+    EXPECT_TRUE(is_refused());
   }
 }
 
