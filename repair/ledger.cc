@@ -203,8 +203,11 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
   const auto is_early = [&state](const auto& of) { return of.second.gap.epoch > state.epoch(); };
   if (std::ranges::any_of(records_, is_early)) return;
   context_.state.KeepOnlyTablesOf(state.schema());
-  std::erase_if(records_,
-                [&state](const auto& of) { return state.schema().FindTable(of.first) == nullptr; });
+  const auto is_dropped = [&state](const auto& of) {
+    return state.schema().FindTable(of.first) == nullptr;
+  };
+  std::erase_if(records_, is_dropped);
+  std::erase_if(rounds_, is_dropped);
 }
 
 void Ledger::ForgetFuture(const data::TableId& table) {
@@ -243,15 +246,26 @@ void Ledger::LowerProofsAndArrivals(int64_t seconds) {
   ++changes_;
 }
 
+// After a rollback that nobody has noticed, a replica has its earlier proof and lacks what the last pass saw. Healing would drop
+// those values without their arrivals. So an arrival stays until a second round of passes, which gives them to that replica again.
+int64_t Ledger::SeenTwiceBefore(const data::TableId& table, const TokenSet& shared) {
+  const auto [oldest, newest] = Peek(table).proofs.times.Span(shared);
+  if (context_.faults.Has("arrivals_seen_once")) return oldest;
+  Round& round = rounds_.try_emplace(table, Round{oldest, newest}).first->second;
+  // Proofs fall with a clock, and with a new range.
+  round = {std::min(round.oldest, oldest), std::min(round.newest, newest)};
+  return oldest > round.newest ? std::exchange(round, {oldest, newest}).oldest : kNever;
+}
+
 void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema& table) {
   const TableRecord& before = Peek(table.id);
   if (before.gap.epoch > state.epoch()) return;
   const auto groups = Groups(state, table.keyspace);
   const TokenSet shared = SharedTokens(*groups, context_.self);
   const TokenSet unshared = replica::Minus({sstable::TokenInterval::All()}, shared);
-  const int64_t oldest_pass = before.proofs.times.Span(shared).first;
-  const auto was_seen = [oldest_pass](const replica::Arrival& each) {
-    return each.after_seconds < oldest_pass;
+  const int64_t seen_before = SeenTwiceBefore(table.id, shared);
+  const auto was_seen = [seen_before](const replica::Arrival& each) {
+    return each.after_seconds < seen_before;
   };
   if (replica::Common(before.gap.tokens, unshared).empty() &&
       before.passes.Span(unshared).second == kNever &&

@@ -103,6 +103,8 @@ class Ledger final : public storage::ReconciledHorizon {
  private:
   std::string Encode(uint32_t version) const;
   void ReleaseHorizons(uint64_t changes);
+  // Arrivals from before this second can be forgotten now.
+  int64_t SeenTwiceBefore(const data::TableId& table, const TokenSet& shared);
   base::Task<absl::StatusOr<bool>> TakeMarksFile();
   std::shared_ptr<const std::vector<Group>> GroupsLocked(const ring::ClusterState& state,
                                                          const std::string& keyspace) const
@@ -120,6 +122,12 @@ class Ledger final : public storage::ReconciledHorizon {
   NodeRecord node_;
   bool is_new_ = true;
   bool had_proofs_ = false;  // The file that was loaded had version 3 or later.
+  // The times of a table's proofs when a round of passes had last covered all its ranges, or at the node's start.
+  struct Round {
+    int64_t oldest = kNever;
+    int64_t newest = kNever;
+  };
+  std::map<data::TableId, Round> rounds_;
 
   mutable base::Mutex mutex_;
   std::map<data::TableId, TableRecord> records_ ABSL_GUARDED_BY(mutex_);

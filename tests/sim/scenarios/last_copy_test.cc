@@ -1,6 +1,7 @@
 // Healing drops no last copy of a write, and keeps what it does drop in a snapshot.
 #include "backup/testing/memory_stores.h"
 #include "node/node_options.h"
+#include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
 #include "tests/sim/scenarios/healing_story.h"
 
@@ -33,6 +34,51 @@ TEST(LastCopy, ACounterKeepsAnIncrementFromAClockThatIsBehindThePass) {
   };
   EXPECT_THAT(count_after_damage({}), testing::ElementsAre(2));
   EXPECT_THAT(count_after_damage({"arrivals_forgotten"}), testing::IsEmpty());
+}
+
+// Nodes 0 and 1 count as intact, but have lost the backfill and the pass that saw it.
+TEST(LastCopy, ABackfillSurvivesRollbacksThatNobodyNotices) {
+  const auto rows_after_damage = [](base::SeededBugs faults) {
+    HealingStory story(/*seed=*/3, 3, 3, faults);
+    EXPECT_TRUE(story.Create());
+    for (int p = 0; p < 20; ++p) story.Insert(p, 0, kAll);
+    story.CompactedBytes(2);
+    EXPECT_TRUE(story.Repair(2).ok());
+    story.simulation().RunFor(absl::Seconds(10));
+    story.Block({rpc::kProgressVerb});
+    const year::DirectoryCopy copies[] = {story.Copy(0), story.Copy(1)};
+    EXPECT_TRUE(
+        story.Run(2, "INSERT INTO t.rows (p, c) VALUES (7, 1) USING TIMESTAMP 5", kAll).ok());
+    EXPECT_TRUE(story.Repair(2).ok());
+    story.simulation().RunFor(absl::Minutes(2));
+    for (const int n : {0, 1, 2}) story.cluster().Kill(n);
+    story.simulation().RunFor(absl::Seconds(1));
+    for (const int n : {0, 1})
+      year::ReplaceDirectory(story.cluster().machine(n).files().image(),
+                             story.cluster().DataDirectory(n), copies[n]);
+    LoseFiles(story, 2, ".sst");
+    story.Block({});
+    for (const int n : {0, 1, 2}) story.cluster().Boot(n);
+    story.simulation().RunFor(absl::Minutes(2));
+    EXPECT_FALSE(story.Logged(0, "has lost writes") || story.Logged(1, "has lost writes"));
+    return story.Numbers(2, "SELECT c FROM t.rows WHERE p = 7");
+  };
+  EXPECT_THAT(rows_after_damage({}), testing::ElementsAre(0, 1));
+  EXPECT_THAT(rows_after_damage({"arrivals_seen_once"}), testing::ElementsAre(0));
+}
+
+TEST(LastCopy, AnArrivalGoesAfterTwoRoundsOfPasses) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  ASSERT_TRUE(story.Run(2, "INSERT INTO t.rows (p, c) VALUES (7, 1) USING TIMESTAMP 5", kAll).ok());
+  // The scheduler checks an idle table every ten minutes.
+  story.simulation().RunFor(absl::Minutes(11));
+  for (const size_t arrivals : {1, 0}) {
+    ASSERT_TRUE(story.Repair(2).ok());
+    story.simulation().RunFor(absl::Minutes(11));
+    EXPECT_THAT(story.cluster().node(2)->repair().ledger().Peek(story.Rows()).arrivals,
+                testing::SizeIs(arrivals));
+  }
 }
 
 // Starts a pass on node 2 when it has recorded the first arrival of `table`. Returns whether that pass leaves an arrival in force.
