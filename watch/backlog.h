@@ -31,7 +31,7 @@ class Backlog {
     absl::InlinedVector<Report, 3> reports;
     base::MonotonicTime since;  // its first report, or its last failed read
     int failures = 0;
-    bool predates_ring = true;  // All its reports are older than the present ring.
+    bool predates_ring = true;  // All its reports are older than the ring change.
     bool provisional = false;   // It was delivered, and a ring change may still undo it.
   };
   // By the order of their first reports.

@@ -15,6 +15,14 @@ constexpr absl::Duration kChannelLease = absl::Seconds(15);
 
 absl::Status UnknownChannel() { return absl::NotFoundError("the replica has restarted"); }
 
+bool AwaitsSwitch(const ring::ClusterState& state, const std::string& keyspace) {
+  const auto ranges = state.Ranges(keyspace);
+  const auto changes = [](const ring::RangeReplicas& range) {
+    return !range.pending.empty() || !range.leaving.empty();
+  };
+  return !ranges.ok() || (!state.transition().switched && std::ranges::any_of(*ranges, changes));
+}
+
 }  // namespace
 
 uint64_t Publisher::Feed::EndOfRing(uint64_t epoch) const {
@@ -62,7 +70,7 @@ base::Task<absl::StatusOr<PollResponse>> Publisher::Poll(PollRequest request) {
   response.more = response.next != end;
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   response.epoch = state->epoch();
-  response.ring_start = feed->EndOfRing(state->transition().epoch - 1);
+  response.ring_start = feed->before_change;
   response.restoring = context_.repair.has_gaps() &&
                        !context_.repair.CheckComplete(request.table, {request.tokens}).ok();
   if (!response.more) THOLOS_CO_RETURN_IF_ERROR(Subscribe(request, feed, end.offset));
@@ -170,9 +178,14 @@ void Publisher::Tick() {
   std::erase_if(feeds_, [](const auto& feed) { return feed.second->log->closed(); });
   for (const auto& [table, log] : logs_.complete()) {
     const uint64_t end = log->End().offset;
-    std::map<uint64_t, uint64_t>& ends = FeedOf(table)->ring_ends;
-    ends[context_.cluster.Get()->transition().epoch] = end;
-    if (ends.size() > kRingEndsMax) ends.erase(ends.begin());
+    const ring::ClusterState::Ptr state = context_.cluster.Get();
+    const auto schema = state->schema().FindTable(table);
+    if (schema == nullptr) continue;
+    const FeedPtr feed = FeedOf(table);
+    if (feed->ring_ends.insert_or_assign(state->transition().epoch, end).second)
+      feed->awaits_switch = AwaitsSwitch(*state, schema->keyspace);
+    if (!feed->awaits_switch) feed->before_change = end;
+    if (feed->ring_ends.size() > kRingEndsMax) feed->ring_ends.erase(feed->ring_ends.begin());
   }
   std::erase_if(channels_, [this](const auto& channel) {
     if (context_.clock.Now() < channel.second->heard + kChannelLease) return false;

@@ -40,6 +40,10 @@ class Publisher {
     bool dispatching = false;
     // By ring epoch, an offset before which the node had applied no write under a later ring.
     std::map<uint64_t, uint64_t> ring_ends;
+    // The entries before this offset are older than any ring change whose reads have not switched, so it streams their writes.
+    // The ring's epoch cannot tell that, because it also rises during a change.
+    uint64_t before_change = 0;
+    bool awaits_switch = false;  // at the last epoch of `ring_ends`
 
     uint64_t EndOfRing(uint64_t epoch) const;
   };

@@ -473,6 +473,34 @@ TEST(WatchTest, AFailedWriteThatARingChangeUndoesIsUndoneInTheCopy) {
   EXPECT_GT(surplus({"undone_writes_kept"}), 0u);
 }
 
+// A weight raises the ring's epoch, as does a node that asks to join. Streaming has passed the earlier writes all the same.
+TEST(WatchTest, AFailedWriteIsUndoneInTheCopyAlthoughTheEpochHasRisen) {
+  WatchStory story(2, 1);
+  year::Links links(story.cluster().network(), story.simulation().Stream("links"));
+  story.Run("DROP TABLE t.rows");
+  story.consumer.Disconnect();
+  const auto slow = links.Add({.verbs = {rpc::Verb::kRangeRelease}, .delay = absl::Seconds(8)});
+  story.cluster().Join(2);
+  const auto unheard =
+      links.Add({.to = year::Only(2), .verbs = {rpc::Verb::kWrite, rpc::Verb::kHint}});
+  ASSERT_TRUE(story.Until([&] { return story.Now()->ring_change.has_value(); }));
+  const uint64_t began = story.Now()->members_epoch;
+  for (int p = 0; story.Now()->ring_change.has_value(); ++p) {
+    story.cluster().Query(0, base::StrCat("INSERT INTO t.w (p, c) VALUES (", p, ", 0)"), {},
+                          absl::Milliseconds(100), [](const auto&) {});
+    story.Pass(absl::Milliseconds(200));
+    if (p == 20) ASSERT_TRUE(story.Propose(cluster::SetWeight{began, story.IdOf(0)}).ok());
+    if (p != 35) continue;
+    ASSERT_GT(story.Now()->members_epoch, began);
+    ASSERT_FALSE(story.Now()->ring_change->switched);
+    story.consumer.Connect(0);
+  }
+  EXPECT_TRUE(story.AllUpAndResting());
+  ASSERT_TRUE(story.consumer.connected());
+  const size_t copied = story.Copied();
+  EXPECT_EQ(copied, story.Count("t.w"));
+}
+
 }  // namespace
 
 }  // namespace tholos::sim
