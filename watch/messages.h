@@ -30,7 +30,7 @@ struct PollRequest {
 struct PollResponse {
   uint64_t epoch = 0;
   storage::ChangePosition next;
-  uint64_t ring_start = 0;  // Entries before this offset are older than a ring change that is under way.
+  uint64_t ring_start = 0;  // Entries before this offset are older than any running ring change.
   bool more = false;        // If false, the stream is subscribed from `next` on.
   bool skipped = false;     // The log does not have the position, and `next` is its end.
   bool restoring = false;   // The node has lost data of these tokens, and serves no reads of them.
