@@ -187,7 +187,7 @@ void AddRestoreOptions(CLI::App& command, BackupArguments& arguments) {
       ->excludes(merge);
   command.add_flag("--partial", arguments.partial,
                    "Restores as much as possible, even if files, logs or replicas are missing");
-  command.add_flag("--ignore-space,--force", arguments.ignore_space,
+  command.add_flag("--ignore-space", arguments.ignore_space,
                    "Begins even if a node seems to lack disk space");
   command.add_flag("--plan", arguments.plan, "Shows the plan, and changes nothing");
 }

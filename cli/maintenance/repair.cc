@@ -24,7 +24,7 @@ namespace pb = ::tholos::v1;
 struct RepairOptions {
   std::string table;  // KEYSPACE.TABLE
   std::string range;  // START:END
-  bool all = false;
+  bool dropped_hints = false;
   bool incremental = false;
   bool preview = false;
   double rate_mib = kRepairMibPerSecond;
@@ -142,12 +142,12 @@ void RepairTable(const GlobalOptions& global, const RepairOptions& options,
 }
 
 void Repair(const GlobalOptions& global, const RepairOptions& options) {
-  if (options.all && !options.table.empty())
-    Fail("--dropped-hints (--all) takes no keyspace or table");
+  if (options.dropped_hints && !options.table.empty())
+    Fail("--dropped-hints takes no keyspace or table");
   if (options.table.empty() && !options.range.empty()) Fail("--range needs a keyspace or a table");
   if (std::isnan(options.rate_mib)) Fail("--rate takes a number");
   CatchInterrupts();
-  if (options.all) return RepairNeeds(global, options);
+  if (options.dropped_hints) return RepairNeeds(global, options);
   for (const auto& request : RequestsFor(global, options.table))
     RepairTable(global, options, request);
 }
@@ -170,8 +170,8 @@ void AddRepair(CLI::App& app, GlobalOptions& global) {
       ->excludes("--incremental");
   repair->add_flag("--preview", options->preview, "Counts the differences and changes nothing");
   repair
-      ->add_flag("--dropped-hints,--all", options->all,
-                 "Repairs ONLY the ranges whose hints were dropped; --all is its older name")
+      ->add_flag("--dropped-hints", options->dropped_hints,
+                 "Repairs only the ranges whose hints were dropped")
       ->excludes("--full");
   repair->add_option("--range", options->range, "Token range START:END; default: the whole ring");
   repair
@@ -183,7 +183,7 @@ void AddRepair(CLI::App& app, GlobalOptions& global) {
   repair->require_subcommand(0, 1);
   for (CLI::App* const command : repair->get_subcommands(nullptr)) {
     for (const char* const name :
-         {"table", "--all", "--incremental", "--preview", "--range", "--rate"})
+         {"table", "--dropped-hints", "--incremental", "--preview", "--range", "--rate"})
       command->excludes(repair->get_option(name));
   }
   repair->callback([&global, options, repair] {

@@ -69,7 +69,7 @@ TEST(Commands, TakeAKeyspaceAndShowTheVersion) {
   OutputOfTool(host + "snapshot shop.b monday --remove");
   EXPECT_THAT(OutputOfTool(host + "snapshots"), ::testing::Not(HasSubstr("monday")));
   EXPECT_THAT(OutputOfTool(host + "flush shoq", 1), HasSubstr("no keyspace shoq"));
-  EXPECT_THAT(OutputOfTool(host + "repair --all"), HasSubstr("Nothing was compared"));
+  EXPECT_THAT(OutputOfTool(host + "repair --dropped-hints"), HasSubstr("Nothing was compared"));
   EXPECT_THAT(OutputOfTool(host + "decommission --plan " + cluster.address(0) + ":9043", 1),
               HasSubstr("last one of the cluster"));
   const std::string version = OutputOfTool("version");

@@ -138,14 +138,14 @@ TEST_F(RepairTest, WhatIsListedIsRepairedAndForgotten) {
   // Not without all replicas: nothing is forgotten.
   cluster_.Kill(2);
   ASSERT_TRUE(cluster_.WaitUp(2));
-  const ProcessResult refused = Tholos({"repair", "--all"});
+  const ProcessResult refused = Tholos({"repair", "--dropped-hints"});
   EXPECT_EQ(refused.exit_code, 1);
   EXPECT_THAT(refused.output, HasSubstr("UNAVAILABLE"));
   EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("did not verify"));
   cluster_.Start(2);
   ASSERT_TRUE(cluster_.WaitUp(3));
 
-  const ProcessResult repaired = Tholos({"repair", "--all"});
+  const ProcessResult repaired = Tholos({"repair", "--dropped-hints"});
   EXPECT_EQ(repaired.exit_code, 0) << repaired.output;
   EXPECT_THAT(repaired.output, HasSubstr("t.rows whole ring: 1 partition, 30 rows; 1 repaired"));
   EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("No range needs repair."));
@@ -177,7 +177,7 @@ TEST_F(RepairTest, ATableOrARangeOfItByName) {
   for (const auto& [arguments, message] :
        std::vector<std::pair<std::vector<std::string>, std::string>>{
            {{"repair", "--range=1:2"}, "--range needs a keyspace or a table"},
-           {{"repair", "t.rows", "--all"}, "takes no keyspace or table"},
+           {{"repair", "t.rows", "--dropped-hints"}, "takes no keyspace or table"},
            {{"repair", "rows"}, "there is no keyspace rows"},
            {{"repair", "t.none"}, "there is no table t.none"},
            {{"repair", "t.rows", "--range=9:2"}, "'9:2' is not START:END"}}) {
