@@ -20,9 +20,8 @@ macro(tholos_profile name header targets)
 endmacro()
 
 # The modules that report errors by status alone need no code for unwinding. Code that no read or write passes is
-# optimised for size, which compiles a quarter faster. In clang 19, -Os and -Oz take the same precompiled header.
+# optimised for size, which compiles a quarter faster.
 set(for_size $<$<CONFIG:Release>:-Os>)
-set(tholos_smallest_targets "^(tholos|tholos_(cluster|backup|server_main|.*_cold))(_seeded)?$")
 tholos_profile(storage precompiled_core.h "tholos_(encryption|sstable|storage|ring|migrate)" -fno-exceptions)
 tholos_profile(requests precompiled_cluster.h "tholos_(gossip|replica|coordinator|repair|cql|watch)" -fno-exceptions)
 tholos_profile(control precompiled_cluster.h "tholos_(cluster|backup|node|cql_cold|cluster_sim|year_sim)" -fno-exceptions ${for_size})
@@ -83,9 +82,6 @@ function(tholos_compile_quickly)
         endif()
       endforeach()
       target_compile_options(${target} PRIVATE ${tholos_options_of_${profile}})
-      if(target MATCHES "${tholos_smallest_targets}" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 20)
-        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Oz>)
-      endif()
       # The precompiled headers are not valid for another optimisation level.
       if(target MATCHES "^(${THOLOS_OPTIMISED_TARGETS})$")
         target_compile_options(${target} PRIVATE -O1 -include ${tholos_SOURCE_DIR}/cmake/precompiled.h)

@@ -10,7 +10,7 @@ function(tholos_module NAME)
   add_library(tholos_${NAME} STATIC ${M_SOURCES})
   target_include_directories(tholos_${NAME} PUBLIC
     $<BUILD_INTERFACE:${tholos_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/tholos>)
-  target_compile_features(tholos_${NAME} PUBLIC cxx_std_20)
+  target_compile_features(tholos_${NAME} PUBLIC cxx_std_23)
   list(TRANSFORM M_DEPS PREPEND tholos_ OUTPUT_VARIABLE deps)
   target_link_libraries(tholos_${NAME} PUBLIC ${deps} ${M_LIBS})
   if(M_SEEDED AND THOLOS_TESTS)

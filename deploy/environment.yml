@@ -2,10 +2,10 @@
 name: tholos
 channels: [conda-forge, nodefaults]
 dependencies:
-  - clangxx>=19
+  - clangxx>=22
   - binutils
   - lld
-  - cmake
+  - cmake>=4.4
   - ninja
   - ccache
   - pkgconf
@@ -35,4 +35,4 @@ dependencies:
   - libboost-devel
   - gtest
   - gmock
-  - python
+  - python=3.14

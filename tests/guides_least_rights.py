@@ -3,8 +3,6 @@
 The page's text stays as it is. Its `tholosd` and `tholos` are stand-ins, which run this file to add the settings or the login and then
 become the real programs. Python blocks connect as the application.
 """
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -27,8 +27,15 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-python@v5
+        with:
+          python-version-file: .python-version
+      - run: pip install 'cmake>=4.4'
       - uses: actions/setup-go@v5
         with:
           go-version-file: client/go/go.mod
           cache: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: .ci/run

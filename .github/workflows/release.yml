@@ -16,11 +16,12 @@ jobs:
       # The optimised server is trained with io_uring, which Docker's default profile blocks.
       options: --init --privileged
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git python3-venv
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: python3 -m venv /opt/cmake && /opt/cmake/bin/pip install 'cmake>=4.4' && ln -s /opt/cmake/bin/cmake /usr/local/bin/
       - run: deploy/release-files --check "$GITHUB_REF_NAME"
       - uses: azure/setup-helm@v4
       - run: deploy/build release tholosd tholos tholos_embedded

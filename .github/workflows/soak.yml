@@ -21,6 +21,10 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-python@v5
+        with:
+          python-version-file: .python-version
+      - run: pip install 'cmake>=4.4'
       - run: ./tests/run soak 8000 "$GITHUB_RUN_NUMBER"
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4

@@ -39,7 +39,7 @@ TEST(TimerHeap, ReleasesADeepAndAWideHeapWithoutRecursion) {
     std::vector<TimerHeap::Node> nodes(300'000);
     {
       TimerHeap heap;
-      for (int64_t time = 0; TimerHeap::Node & node : nodes) {
+      for (int64_t time = 0; TimerHeap::Node& node : nodes) {
         node.when = {time += direction};
         heap.Add(&node);
       }

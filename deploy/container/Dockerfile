@@ -5,7 +5,8 @@
 FROM debian:12 AS build
 WORKDIR /tholos
 COPY deploy/install-dependencies deploy/install-dependencies
-RUN deploy/install-dependencies
+RUN deploy/install-dependencies python3-venv \
+ && python3 -m venv /opt/cmake && /opt/cmake/bin/pip install 'cmake>=4.4' && ln -s /opt/cmake/bin/cmake /usr/local/bin/
 COPY . .
 ARG THOLOS_COMMIT
 RUN cmake --preset release -DTHOLOS_TESTS=OFF && ninja -C build --quiet tholos

@@ -51,7 +51,7 @@ class Store:
         await self._db.execute("INSERT INTO chat.messages (room, sent, author, body) VALUES (?, ?, ?, ?) USING TTL ?",
                                [ROOM, sent, author, body, ttl])
 
-    async def watch(self, cursor: bytes) -> AsyncGenerator[Update, None]:
+    async def watch(self, cursor: bytes) -> AsyncGenerator[Update]:
         """Yields the changes after the cursor, or a snapshot first."""
         try:
             with await self._db.watch("SELECT sent, author, body FROM chat.messages WHERE room = ?", [ROOM],

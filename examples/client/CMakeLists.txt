@@ -1,6 +1,6 @@
 # Outside the tree of Tholos, with the development files installed:
-#   cmake -B build -DCMAKE_CXX_COMPILER=clang++-19 && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+#   cmake -B build && cmake --build build
+cmake_minimum_required(VERSION 4.4)
 project(greeting LANGUAGES CXX)
 
 find_package(tholos REQUIRED COMPONENTS client)

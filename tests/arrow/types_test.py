@@ -118,7 +118,7 @@ def plain_of_arrow(scalar, tree):
 
 
 def by_rows(db, table, trees):
-    return {row[0]: list(map(plain_of_row, row[1:], trees)) for row in db.execute(f"SELECT * FROM {table}")}
+    return {row[0]: list(map(plain_of_row, row[1:], trees, strict=False)) for row in db.execute(f"SELECT * FROM {table}")}
 
 
 def by_arrow(batches, trees):
@@ -127,7 +127,7 @@ def by_arrow(batches, trees):
         batch.validate(full=True)
         for key, *values in zip(*batch.columns, strict=True):
             assert key.as_py() not in rows
-            rows[key.as_py()] = list(map(plain_of_arrow, values, trees))
+            rows[key.as_py()] = list(map(plain_of_arrow, values, trees, strict=False))
     return rows
 
 

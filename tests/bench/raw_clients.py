@@ -46,7 +46,7 @@ class Login:
     role: str | None  # None is for a node without an authenticator.
     over_grpc: bool = False
 
-    async def connect(self) -> "Connection":
+    async def connect(self) -> Connection:
         connection = GrpcConnection(self) if self.over_grpc else NativeConnection(self)
         try:
             await connection.open()

@@ -4,8 +4,6 @@ The descriptions are by Debian's maintainers and come from this system's apt lis
 sentence-transformers/all-MiniLM-L6-v2 (Apache 2.0), in the ONNX build Xenova/all-MiniLM-L6-v2. Embedding takes minutes,
 so the result is kept in CACHE.
 """
-from __future__ import annotations
-
 import os
 import re
 import subprocess

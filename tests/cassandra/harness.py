@@ -1,6 +1,4 @@
 """A real Cassandra that writes SSTables, a Tholos node, and a CQL connection that returns values as their bytes."""
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

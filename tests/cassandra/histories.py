@@ -1,6 +1,4 @@
 """Random tables, with writes and deletions that overlap. The same seed gives the same statements."""
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass
 

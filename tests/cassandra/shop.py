@@ -1,6 +1,4 @@
 """The application that live-migration moves: random writes with client timestamps, through the Python driver."""
-from __future__ import annotations
-
 import decimal
 import random
 import threading

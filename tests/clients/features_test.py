@@ -1,11 +1,13 @@
 """The Python client's process models, bounds and conveniences. tests/clients/services runs it with pytest and the package's fixtures."""
 import asyncio
+import base64
 import collections
 import contextlib
 import copy
 import dataclasses
 import datetime as dt
 import gc
+import logging
 import multiprocessing
 import os
 import pickle
@@ -19,6 +21,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
+import hpack
 import numpy
 import pytest
 import tholos
@@ -27,7 +30,7 @@ from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from tholos._calls import Call
-from tholos._hpack import HeaderDecoder, encode_headers
+from tholos._channel import encode_headers
 from tholos._ids import KEY_MICROSECONDS, RequestIds
 
 INSERT, SELECT = "INSERT INTO t (k, v) VALUES (?, ?)", "SELECT v FROM t WHERE k = ?"
@@ -376,20 +379,17 @@ def test_grpc_proxy_is_used(tholos_node, monkeypatch):
     assert len(requests) >= 2 and requests[0].startswith(f"CONNECT {tholos_node} ".encode())
 
 
-def test_the_header_decoder_reads_the_examples_of_rfc_7541():
-    decoder = HeaderDecoder()
-    first = decoder.decode(bytes.fromhex("828684418cf1e3c2e5f23a6ba0ab90f4ff"))
-    assert first == {":method": "GET", ":scheme": "http", ":path": "/", ":authority": "www.example.com"}
-    assert decoder.decode(bytes.fromhex("828684be5886a8eb10649cbf")) == first | {"cache-control": "no-cache"}
-    assert decoder.decode(encode_headers([("a", "b" * 20_000)])) == {"a": "b" * 20_000}
+def test_headers_of_any_length_are_never_indexed():
+    headers = [("a", "b" * length) for length in (0, 126, 127, 128, 254, 255, 20_000)]
+    decoded = hpack.Decoder().decode(encode_headers(headers))
+    assert decoded == headers and not any(header.indexable for header in decoded)
 
 
-def test_the_header_decoder_survives_random_input():
-    generator, accepted = random.Random(1), 0
-    for _ in range(20_000):
-        with contextlib.suppress(ValueError):
-            accepted += bool(HeaderDecoder().decode(generator.randbytes(generator.randrange(1, 8))))
-    assert accepted > 500
+def test_no_log_has_the_password(tholos_node, caplog):
+    with caplog.at_level(logging.DEBUG), tholos.connect(tholos_node, user="web", password="hunter2") as db:
+        db.execute("SELECT * FROM system.local")
+    assert "hpack" in caplog.text
+    assert "hunter2" not in caplog.text and base64.b64encode(b"web:hunter2").decode() not in caplog.text
 
 
 def test_another_protocol_at_the_address_is_named():

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Decrypts a node's file or a backup object to standard output. It follows docs/internals/format-encryption.md, and shares no code
 with Tholos.
 

@@ -24,12 +24,6 @@ REPLICATION = "replication = {'class': 'SimpleStrategy', 'replication_factor': 3
 
 def load_api():
     """Returns the module grpc and the messages of tholos.proto."""
-    try:
-        importlib.import_module("grpc")
-        importlib.import_module("google.protobuf")
-    except ImportError:
-        subprocess.run([ROOT / "deploy/install-dependencies", "python3-grpcio", "python3-protobuf"], check=True)
-        importlib.invalidate_caches()
     with tempfile.TemporaryDirectory() as generated:
         subprocess.run(["protoc", "-I", ROOT / "proto/tholos/v1", f"--python_out={generated}", "tholos.proto"],
                        check=True)

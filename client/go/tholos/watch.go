@@ -152,7 +152,7 @@ func (w *watch) decode(response *api.WatchResponse) Changes {
 }
 
 func (w *watch) bound(of *api.RangeBound) Bound {
-	b := Bound{Row: Row{of: w.clustering}, Inclusive: of.GetInclusive()}
+	b := Bound{of: w.clustering, Inclusive: of.GetInclusive()}
 	for _, value := range of.GetValues()[:min(len(of.GetValues()), len(w.clustering.types))] {
 		b.values = append(b.values, append([]byte{}, value.GetCql()...))
 	}

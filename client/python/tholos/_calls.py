@@ -1,7 +1,5 @@
 """One request: preparing, binding, and retrying on other nodes (docs/guides/retries.md)."""
 
-from __future__ import annotations
-
 import functools
 import math
 import random

@@ -4,8 +4,6 @@ grpcio keeps native threads and locks for the whole process, so it cannot surviv
 Here all state belongs to a Connection. It has one thread, which connects and reads. Callers write by themselves.
 """
 
-from __future__ import annotations
-
 import collections
 import math
 import os
@@ -13,10 +11,11 @@ import struct
 import threading
 import time
 import urllib.parse
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+
+import hpack
 
 from ._errors import CODE_NAMES, LOG, Error
-from ._hpack import HeaderDecoder, encode_headers
 from ._login import Login
 from ._wire import Wire
 
@@ -42,6 +41,22 @@ PREFACE = (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
            + frame(SETTINGS, 0, 0, SETTING.pack(ENABLE_PUSH, 0) + SETTING.pack(INITIAL_WINDOW_SIZE, STREAM_WINDOW)
                    + SETTING.pack(MAX_FRAME_SIZE, FRAME_BYTES_MAX))
            + grant(0, CONNECTION_WINDOW - DEFAULT_WINDOW))
+
+
+def encode_length(length: int) -> bytes:
+    if length < 127:
+        return bytes([length])
+    encoded, length = bytearray([127]), length - 127
+    while length >= 128:
+        encoded.append(length & 127 | 128)
+        length >>= 7
+    return bytes([*encoded, length])
+
+
+def encode_headers(headers: Iterable[tuple[str, str]]) -> bytes:
+    """One of them has the password. So no proxy may index them, and hpack.Encoder, which logs them at DEBUG, is not used."""
+    pairs = ((name.encode(), value.encode()) for name, value in headers)
+    return b"".join(b"\x10" + encode_length(len(name)) + name + encode_length(len(value)) + value for name, value in pairs)
 
 
 def copied(data: bytearray, start: int, end: int) -> bytes:
@@ -101,7 +116,7 @@ class Connection:
         self._send_window = self._initial_window = DEFAULT_WINDOW
         self._owed = 0
         self._has_settings = False
-        self._decoder, self._header_block, self._header_flags = HeaderDecoder(), b"", 0
+        self._decoder, self._header_block, self._header_flags = hpack.Decoder(HEADER_BYTES_MAX), b"", 0
 
     def start(self) -> None:
         threading.Thread(target=self._run, name="tholos-connection", daemon=True).start()
@@ -175,7 +190,7 @@ class Connection:
                                         ("te", "trailers"), ("user-agent", "tholos-python"), *authorization]
                 wire.write(PREFACE)
             self._read_frames(wire)
-        except (OSError, ValueError, struct.error) as error:
+        except (OSError, ValueError, struct.error, hpack.HPACKError) as error:
             why = str(error) or type(error).__name__
         except Exception as error:
             LOG.exception("the connection to %s has failed", self._address)
@@ -356,7 +371,7 @@ class Connection:
         if len(self._header_block) > HEADER_BYTES_MAX:
             raise ValueError("the response's headers are too large")
         if flags & END_HEADERS:
-            headers = self._decoder.decode(self._header_block)
+            headers = {name.decode("latin-1"): value.decode("latin-1") for name, value in self._decoder.decode(self._header_block, raw=True)}
             if stream is not None:
                 self._take_headers(stream, headers, bool(self._header_flags & END_STREAM))
 

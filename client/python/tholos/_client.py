@@ -1,10 +1,8 @@
 """The blocking client, the asyncio client, and their results."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterable, Iterator
-from typing import TYPE_CHECKING, Self, TypeVar, Unpack
+from typing import TYPE_CHECKING, Self, Unpack
 
 from ._calls import Batch, Call, Options, Values
 from ._errors import Error
@@ -20,7 +18,6 @@ if TYPE_CHECKING:
     import polars
     import pyarrow
 
-T = TypeVar("T")
 NO_COLUMNS = Columns([])
 
 
@@ -84,7 +81,7 @@ class Rows(Pages):
         while self.paging_state:
             yield from run_blocking(self._fetch()).page
 
-    def into(self, cls: type[T]) -> Iterator[T]:
+    def into[T](self, cls: type[T]) -> Iterator[T]:
         """Yields each row as a dataclass or a named tuple (Row.into)."""
         return (row.into(cls) for row in self)
 
@@ -99,7 +96,7 @@ class AsyncRows(Pages):
                 return
             await self._fetch()
 
-    def into(self, cls: type[T]) -> AsyncIterator[T]:
+    def into[T](self, cls: type[T]) -> AsyncIterator[T]:
         return (row.into(cls) async for row in self)
 
 

@@ -1,7 +1,5 @@
 """The errors of a request."""
 
-from __future__ import annotations
-
 import logging
 from typing import Any, NamedTuple
 

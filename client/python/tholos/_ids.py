@@ -1,7 +1,5 @@
 """The request ids that the client adds."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import time

@@ -1,7 +1,5 @@
 """The bounds on what a client asks of the cluster: requests at once, and retries."""
 
-from __future__ import annotations
-
 import collections
 import threading
 import time

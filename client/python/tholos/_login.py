@@ -1,7 +1,5 @@
 """What a client presents to the nodes. Each new connection reads the certificates and asks for the password again."""
 
-from __future__ import annotations
-
 import base64
 import inspect
 import ssl

@@ -1,7 +1,5 @@
 """One write for each of many rows, some at a time."""
 
-from __future__ import annotations
-
 import copy
 import datetime as dt
 import math

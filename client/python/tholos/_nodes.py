@@ -1,7 +1,5 @@
 """Discovery of nodes, failure detection and routing."""
 
-from __future__ import annotations
-
 import bisect
 import os
 import threading

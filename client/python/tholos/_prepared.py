@@ -1,7 +1,5 @@
 """A prepared statement."""
 
-from __future__ import annotations
-
 import re
 
 from ._values import Columns

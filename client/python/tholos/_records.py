@@ -1,7 +1,5 @@
 """Conversion between rows and the application's dataclasses and named tuples, and from numpy's values."""
 
-from __future__ import annotations
-
 import collections.abc
 import dataclasses
 import datetime as dt

@@ -1,7 +1,5 @@
 """One connection to a node, with a stream of the call Session. Calls that are ready at the same time share a message."""
 
-from __future__ import annotations
-
 import itertools
 import threading
 import time

@@ -1,7 +1,5 @@
 """The settings of a client, and the options of its scans."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, Literal, TypedDict

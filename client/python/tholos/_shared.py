@@ -1,7 +1,5 @@
 """What the requests of one client share, also across a fork."""
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

@@ -1,7 +1,5 @@
 """The OpenTelemetry span of a request. It has no bound value, no literal and no error message, since those may quote values."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Conversion between Python's values and the bytes of CQL's types (docs/reference/types.md)."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime as dt
 import enum
@@ -12,12 +10,11 @@ import struct
 import uuid
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
-from typing import Any, ClassVar, NamedTuple, TypeVar
+from typing import Any, ClassVar, NamedTuple
 
 from ._records import fields_by_name, from_numpy, maker_of
 from .v1 import tholos_pb2 as api
 
-T = TypeVar("T")
 INT, LONG = struct.Struct(">i"), struct.Struct(">q")
 EPOCH = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
 MILLISECOND = dt.timedelta(milliseconds=1)
@@ -81,7 +78,7 @@ class Row(tuple[Any, ...]):
     def keys(self) -> tuple[str, ...]:
         return self._fields
 
-    def into(self, cls: type[T]) -> T:
+    def into[T](self, cls: type[T]) -> T:
         """Makes a dataclass or a named tuple from the columns that have the names of its fields."""
         record: T = maker_of(cls, self._fields)(self)  # type: ignore[arg-type]
         return record
@@ -300,7 +297,7 @@ def fields_codec(codecs: list[Codec], names: tuple[str, ...]) -> Codec:
             value = list(map(matched.get, names))
         elif dataclasses.is_dataclass(value):
             value = [getattr(value, field.name) for field in dataclasses.fields(value)]
-        return b"".join(map(framed, codecs, elements_of(value, len(codecs))))
+        return b"".join(map(framed, codecs, elements_of(value, len(codecs)), strict=False))
 
     return Codec(encode, lambda data: make(unframed(codecs, data)[:len(codecs)]))
 

@@ -1,18 +1,14 @@
 """The ways of waiting. Requests are coroutines, which never suspend with Blocking."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import queue
 import threading
 import time
 from collections.abc import Callable, Coroutine, Generator, Iterable
-from typing import Any, Protocol, TypeVar, cast
+from typing import Any, Protocol, cast
 
 from ._session import Session
-
-T = TypeVar("T")
 
 
 class Waiter(Protocol):
@@ -64,7 +60,7 @@ class Blocking:
         pass
 
 
-def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_blocking[T](coroutine: Coroutine[Any, Any, T]) -> T:
     try:
         coroutine.send(None)
     except StopIteration as end:
@@ -133,7 +129,7 @@ class TogetherWaiter:
         return (yield self)
 
 
-async def opened_in_thread(make: Callable[[], T], close: Callable[[T], None]) -> T:
+async def opened_in_thread[T](make: Callable[[], T], close: Callable[[T], None]) -> T:
     """If the task is cancelled, what the thread still opens is closed."""
     opening = asyncio.get_running_loop().run_in_executor(None, make)
     try:
@@ -157,7 +153,7 @@ class Mailbox:
             self.loop.call_soon(self.flush_now)
         self._unflushed.add(session)
 
-    def post(self, future: asyncio.Future[T], outcome: T) -> None:
+    def post[T](self, future: asyncio.Future[T], outcome: T) -> None:
         with self._lock:
             self._posted.append((future, outcome))
             first = len(self._posted) == 1

@@ -1,7 +1,5 @@
 """A watch that resumes on another node (docs/guides/watch.md)."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

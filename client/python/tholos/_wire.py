@@ -3,8 +3,6 @@
 Sockets and locks are looked up in their modules when they are needed, so that gevent's replacements apply.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """The fixtures `tholos_node` and `tholos_db`. pytest loads them by itself once the package is installed."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 

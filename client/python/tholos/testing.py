@@ -1,7 +1,5 @@
 """A temporary node for tests (docs/reference/python.md#tests)."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -1,8 +1,8 @@
 module readings
 
-go 1.21
+go 1.27
 
 require (
-	google.golang.org/grpc v1.64.0
-	google.golang.org/protobuf v1.34.2
+	google.golang.org/grpc v1.86.0
+	google.golang.org/protobuf v1.36.12
 )

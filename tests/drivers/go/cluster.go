@@ -105,17 +105,15 @@ func waitFor(what string, condition func() bool) error {
 func inFlight(count, width int, work func(int) error) error {
 	var group sync.WaitGroup
 	failure := make(chan error, width)
-	for n := 0; n < width; n++ {
-		group.Add(1)
-		go func() {
-			defer group.Done()
+	for n := range width {
+		group.Go(func() {
 			for i := n; i < count; i += width {
 				if err := work(i); err != nil {
 					failure <- err
 					return
 				}
 			}
-		}()
+		})
 	}
 	group.Wait()
 	close(failure)

@@ -38,7 +38,7 @@ func discovery() error {
 			return err
 		}
 		seen := map[string]bool{}
-		for i := 0; i < 300; i++ {
+		for range 300 {
 			iter := session.Query("SELECT host_id FROM system.local").Iter()
 			var id gocql.UUID
 			iter.Scan(&id)
@@ -57,7 +57,7 @@ func protocolVersions() error {
 			if err := freshTable(session, "versions", "a int PRIMARY KEY, b text"); err != nil {
 				return err
 			}
-			for i := 0; i < 50; i++ {
+			for i := range 50 {
 				text := strings.Repeat("x", i*100)
 				if err := session.Query("INSERT INTO versions (a, b) VALUES (?, ?)", i, text).Exec(); err != nil {
 					return err
@@ -139,12 +139,12 @@ func tokenAware() error {
 		for token := range owners {
 			ring = append(ring, token)
 		}
-		sort.Slice(ring, func(i, j int) bool { return ring[i] < ring[j] })
+		slices.Sort(ring)
 		if err := expectEqual(len(ring), 48, "tokens"); err != nil {
 			return err
 		}
 		seen := map[string]bool{}
-		for i := 0; i < 100; i++ {
+		for i := range 100 {
 			var write, read lastHost
 			if err := session.Query("INSERT INTO aware (a, b) VALUES (?, ?)", i, i).Observer(&write).Exec(); err != nil {
 				return err
@@ -294,7 +294,7 @@ func batches() error {
 		}
 		for _, kind := range []gocql.BatchType{gocql.LoggedBatch, gocql.UnloggedBatch} {
 			batch := session.Batch(kind)
-			for i := 0; i < 20; i++ {
+			for i := range 20 {
 				batch.Query("INSERT INTO batched (p, c) VALUES (?, ?)", i%4, i)
 			}
 			if err := batch.Exec(); err != nil {

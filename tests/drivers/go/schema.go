@@ -32,7 +32,7 @@ func rePreparedAfterASchemaChange() error {
 					if err := run(other, step.changes...); err != nil {
 						return err
 					}
-					for i := 0; i < 6; i++ {
+					for range 6 {
 						row := map[string]any{}
 						if err := session.Query("SELECT * FROM grown WHERE k = ?", 1).MapScan(row); err != nil {
 							return err

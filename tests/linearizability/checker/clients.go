@@ -147,11 +147,9 @@ func (r *recorder) performNext(session *gocql.Session, client int) error {
 type workers struct{ sync.WaitGroup }
 
 func (w *workers) spawn(work func()) {
-	w.Add(1)
-	go func() {
-		defer w.Done()
+	w.Go(func() {
 		work()
-	}()
+	})
 }
 
 // A clientStep sends and records a client's next request, and returns the error of the driver.

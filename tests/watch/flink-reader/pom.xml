@@ -4,7 +4,7 @@
   <artifactId>flink-reader</artifactId>
   <version>1</version>
   <properties>
-    <flink.version>2.2.0</flink.version>
+    <flink.version>2.3.0</flink.version>
   </properties>
   <dependencies>
     <dependency>

@@ -1,7 +1,5 @@
 """The Arrow types of CQL's types, and arrays from the buffers of a page."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 import pyarrow as pa
@@ -93,7 +91,7 @@ def array_of(message: api.ArrowArray, of: pa.DataType) -> pa.Array:
 
 def batch_of(messages: Sequence[api.ArrowArray], schema: pa.Schema) -> pa.RecordBatch:
     try:
-        batch = pa.RecordBatch.from_arrays(list(map(array_of, messages, schema.types)), schema=schema)
+        batch = pa.RecordBatch.from_arrays(list(map(array_of, messages, schema.types, strict=True)), schema=schema)
         batch.validate(full=True)
     except (ValueError, pa.ArrowException) as error:
         raise Error("DATA_LOSS", f"a page is no valid Arrow data of its columns' types: {error}") from None

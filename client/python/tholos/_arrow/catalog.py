@@ -1,7 +1,5 @@
 """The names, columns and keys of tables."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ An Expression has no accessors, so this reads its serialized form: an IPC file w
 are the literals. Where that form is not understood, nothing is known about the filter.
 """
 
-from __future__ import annotations
-
 import ctypes
 import struct
 from collections.abc import Iterator

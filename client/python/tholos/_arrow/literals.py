@@ -1,7 +1,5 @@
 """Text for the node to parse. The node parses only whole values, so a collection with such a text inside becomes a text too."""
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ pyarrow would guess one type for all of them, which cuts a datetime to a date if
 sees only scalars of one kind at a time, and only those that their column does not take as they are.
 """
 
-from __future__ import annotations
-
 import collections
 import datetime as dt
 import itertools

@@ -1,7 +1,5 @@
 """The WHERE clause for a filter's conditions on key columns. It may select more rows than the filter, and never fewer."""
 
-from __future__ import annotations
-
 import uuid
 from typing import Any
 

@@ -4,8 +4,6 @@ If the node says that the statement splits by token, several lanes read one toke
 of its own, whose paging state is valid on every node. So a page that fails is requested again elsewhere, and no row is lost or doubled.
 """
 
-from __future__ import annotations
-
 import collections
 import itertools
 import os

@@ -1,7 +1,5 @@
 """Tables for DuckDB and Polars. Both give a dataset of pyarrow the columns and the filter of each query."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

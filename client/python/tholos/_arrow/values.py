@@ -1,7 +1,5 @@
 """Arrow arrays as values to bind. Where a column cannot hold a value exactly, a ValueError stands in its place."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The rows of an Arrow stream or a data frame, inserted into a table."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import itertools

@@ -97,10 +97,11 @@ func main() {
 			fmt.Printf("error\t%q\n", err)
 			continue
 		}
-		answer := "ok"
+		var answer strings.Builder
+		answer.WriteString("ok")
 		for _, row := range rows {
-			answer += asField.Replace(fmt.Sprint(valuesOf(row)))
+			answer.WriteString(asField.Replace(fmt.Sprint(valuesOf(row))))
 		}
-		fmt.Println(answer)
+		fmt.Println(answer.String())
 	}
 }
