@@ -4,6 +4,9 @@ option(THOLOS_PRECOMPILE "Precompile the headers that most sources include" ON)
 if(THOLOS_PRECOMPILE)
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   file(CONFIGURE OUTPUT ${tholos_BINARY_DIR}/precompiled.cc CONTENT "")
+else()
+  # Debian 12's Abseil relies on other headers to include it, which those of GCC 16 do not.
+  add_compile_options("SHELL:-include cstdint")
 endif()
 
 # tholos_profile(NAME HEADER TARGETS [OPTION...]): TARGETS is a regular expression. The first profile that matches counts.
