@@ -4,6 +4,7 @@
 //   node readings.js 127.0.0.1:9043 readings
 const fs = require("node:fs");
 const path = require("node:path");
+const tls = require("node:tls");
 const {promisify} = require("node:util");
 const grpc = require("@grpc/grpc-js");
 const loader = require("@grpc/proto-loader");
@@ -20,10 +21,13 @@ function credentials() {
   const directory = process.env.THOLOS_CERTIFICATES;
   if (!directory) return grpc.credentials.createInsecure();
   const read = (name) => fs.readFileSync(path.join(directory, name));
-  return grpc.credentials.createSsl(read("ca.crt"), read("client.key"), read("client.crt"));
+  return grpc.credentials.createSsl(read("ca.crt"), read("client.key"), read("client.crt"), {
+    checkServerIdentity: (_, certificate) => tls.checkServerIdentity(host.replace(/:\d+$|[[\]]/g, ""), certificate),
+  });
 }
 
-const tholos = new api.Tholos(host, credentials());
+// Node.js refuses an IP address as the server name of TLS. So this sends a placeholder, and credentials() checks the real host.
+const tholos = new api.Tholos(host, credentials(), {"grpc.ssl_target_name_override": "tholos"});
 const call = (name) => promisify(tholos[name].bind(tholos));
 
 const execute = (query, fields = {}) => call("Execute")({query, keyspace, ...fields});
