@@ -16,13 +16,23 @@ SimNetwork::SimNetwork(base::sim::Simulation& simulation)
 
 SimNetwork::~SimNetwork() { simulation_.KillAll(); }
 
+SimNetwork::Link& SimNetwork::LinkOf(const std::string& from, const std::string& to) {
+  return links_.try_emplace({from, to}, Link{from, to}).first->second;
+}
+
+SimNetwork::Link& SimNetwork::LinkOf(const Endpoint& from, const Endpoint& to) {
+  Link*& link = routes_[from][to];
+  if (link == nullptr) link = &LinkOf(NameOf(from), NameOf(to));
+  return *link;
+}
+
 LinkFaults& SimNetwork::link(const std::string& from, const std::string& to) {
-  return links_.try_emplace({from, to}, defaults_).first->second;
+  std::optional<LinkFaults>& faults = LinkOf(from, to).faults;
+  return faults.has_value() ? *faults : faults.emplace(defaults_);
 }
 
 const LinkFaults& SimNetwork::FaultsOf(const Link& link) const {
-  const auto it = links_.find(link);
-  return it == links_.end() ? defaults_ : it->second;
+  return link.faults.has_value() ? *link.faults : defaults_;
 }
 
 void SimNetwork::Isolate(const std::string& node) {
@@ -34,21 +44,20 @@ void SimNetwork::Isolate(const std::string& node) {
 }
 
 void SimNetwork::HealAll() {
-  cut_.clear();
-  clogged_until_.clear();
+  for (auto& [names, link] : links_) {
+    link.cut = false;
+    link.clogged_until = {0};
+  }
 }
 
 void SimNetwork::Clog(const std::string& from, const std::string& to, absl::Duration span) {
-  clogged_until_[{from, to}] = simulation_.now() + span;
-}
-
-uint64_t& SimNetwork::ResetEpoch(const Link& link) {
-  return reset_epochs_[{std::min(link.first, link.second), std::max(link.first, link.second)}];
+  LinkOf(from, to).clogged_until = simulation_.now() + span;
 }
 
 void SimNetwork::Reset(const std::string& a, const std::string& b) {
   simulation_.trace().Fold(simulation_.now(), a, base::StrCat("reset with ", b));
-  ++ResetEpoch({a, b});
+  ++LinkOf(a, b).reset_epoch;
+  ++LinkOf(b, a).reset_epoch;
   for (const auto& [instance, transport] : instances_) {
     for (const auto& [endpoint, name] : names_) {
       const std::string& own = transport->node_name();
@@ -59,6 +68,7 @@ void SimNetwork::Reset(const std::string& a, const std::string& b) {
 
 uint64_t SimNetwork::Add(SimTransport* transport) {
   names_[transport->self()] = transport->node_name();
+  routes_.clear();
   instances_.emplace(next_instance_, transport);
   return next_instance_++;
 }
@@ -90,10 +100,9 @@ std::string SimNetwork::NameOf(const Endpoint& endpoint) const {
 }
 
 bool SimNetwork::QueueFull(const SimTransport& from, const Endpoint& to, Verb verb, size_t bytes) {
-  const Link link{from.node_name(), NameOf(to)};
+  const Link& link = LinkOf(from.self(), to);
   const VerbClass stream_class = ClassOf(verb);
-  const auto it = bytes_on_way_.find({link, stream_class});
-  const uint64_t queued = it == bytes_on_way_.end() ? 0 : it->second;
+  const uint64_t queued = link.bytes_on_way[std::to_underlying(stream_class)];
   const uint64_t foreground = FaultsOf(link).queue_bytes_max;
   return queued + bytes > LimitsOf(stream_class, {foreground, 0}).queue_bytes_max;
 }
@@ -107,17 +116,17 @@ absl::Duration SimNetwork::Delay(const Link& link) {
 }
 
 void SimNetwork::Send(Packet packet, Verb verb) {
-  const Link link{NameOf(packet.from), NameOf(packet.to)};
-  simulation_.trace().Fold(simulation_.now(), link.first,
-                           base::StrCat("send ", VerbName(verb), " to ", link.second),
+  Link& link = LinkOf(packet.from, packet.to);
+  simulation_.trace().Fold(simulation_.now(), link.from,
+                           base::StrCat("send ", VerbName(verb), " to ", link.to),
                            packet.frame.size(), base::Checksum64(packet.frame));
   ++counts_.sent;
   Traffic& traffic = traffic_[verb];
   ++traffic.messages;
   traffic.bytes += packet.frame.size();
   packet.stream_class = ClassOf(verb);
-  if (filter_ && link.first != link.second)
-    packet.held = filter_({link.first, link.second, verb, packet.to_instance != 0});
+  if (filter_ && link.from != link.to)
+    packet.held = filter_({link.from, link.to, verb, packet.to_instance != 0});
   if (packet.held == absl::InfiniteDuration()) {
     ++counts_.lost;
     return;
@@ -127,19 +136,19 @@ void SimNetwork::Send(Packet packet, Verb verb) {
     if (listener == listeners_.end()) return Refuse(packet);
     packet.to_instance = listener->second;
   }
-  packet.reset_epoch = ResetEpoch(link);
+  packet.reset_epoch = link.reset_epoch;
   const LinkFaults& faults = FaultsOf(link);
-  if (link.first == link.second || faults.duplicates == 0) return Transmit(link, std::move(packet));
+  if (link.from == link.to || faults.duplicates == 0) return Transmit(link, std::move(packet));
   Transmit(link, packet);
   if (!random_.Chance(faults.duplicates)) return;
   ++counts_.duplicated;
   Transmit(link, packet);
 }
 
-void SimNetwork::Transmit(const Link& link, Packet packet) {
-  const bool loopback = link.first == link.second;
+void SimNetwork::Transmit(Link& link, Packet packet) {
+  const bool loopback = link.from == link.to;
   const LinkFaults& faults = FaultsOf(link);
-  if (!loopback && (cut_.contains(link) || (faults.loss > 0 && random_.Chance(faults.loss)))) {
+  if (!loopback && (link.cut || (faults.loss > 0 && random_.Chance(faults.loss)))) {
     ++counts_.lost;
     return;
   }
@@ -152,19 +161,18 @@ void SimNetwork::Transmit(const Link& link, Packet packet) {
       arrival = arrival + (shared->free_at - simulation_.now());
     }
   }
-  const auto clog = clogged_until_.find(link);
-  if (clog != clogged_until_.end() && clog->second > arrival) arrival = clog->second + Delay(link);
-  bytes_on_way_[{link, packet.stream_class}] += packet.frame.size();
+  if (link.clogged_until > arrival) arrival = link.clogged_until + Delay(link);
+  link.bytes_on_way[std::to_underlying(packet.stream_class)] += packet.frame.size();
   simulation_.At(
-      arrival, base::StrCat("message ", link.first, " > ", link.second),
-      [this, link, packet = std::move(packet)]() mutable { Arrive(link, std::move(packet)); });
+      arrival, base::StrCat("message ", link.from, " > ", link.to),
+      [this, &link, packet = std::move(packet)]() mutable { Arrive(link, std::move(packet)); });
 }
 
-void SimNetwork::Arrive(const Link& link, Packet packet) {
-  bytes_on_way_[{link, packet.stream_class}] -= packet.frame.size();
+void SimNetwork::Arrive(Link& link, Packet packet) {
+  link.bytes_on_way[std::to_underlying(packet.stream_class)] -= packet.frame.size();
   const auto target = instances_.find(packet.to_instance);
-  const bool gone = target == instances_.end() || cut_.contains(link);
-  if (gone || packet.reset_epoch != ResetEpoch(link)) {
+  const bool gone = target == instances_.end() || link.cut;
+  if (gone || packet.reset_epoch != link.reset_epoch) {
     ++counts_.lost;
     return;
   }
@@ -175,7 +183,7 @@ void SimNetwork::Arrive(const Link& link, Packet packet) {
 void SimNetwork::Refuse(const Packet& packet) {
   ++counts_.lost;
   if (packet.request_id == 0 || !random_.Chance(refusals)) return;
-  simulation_.After(Delay({NameOf(packet.to), NameOf(packet.from)}), "refusal",
+  simulation_.After(Delay(LinkOf(packet.to, packet.from)), "refusal",
                     [this, instance = packet.from_instance, id = packet.request_id] {
                       const auto it = instances_.find(instance);
                       if (it != instances_.end()) it->second->FailCall(id, "not connected");
@@ -183,7 +191,8 @@ void SimNetwork::Refuse(const Packet& packet) {
 }
 
 void SimNetwork::BreakCalls(uint64_t instance, const Endpoint& to) {
-  simulation_.After(Delay({NameOf(to), instances_.at(instance)->node_name()}), "broken connection",
+  simulation_.After(Delay(LinkOf(NameOf(to), instances_.at(instance)->node_name())),
+                    "broken connection",
                     [this, instance, to, last = instances_.at(instance)->last_request_id()] {
                       const auto it = instances_.find(instance);
                       if (it != instances_.end()) it->second->FailCallsTo(to, last);

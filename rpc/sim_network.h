@@ -15,15 +15,17 @@
 // What was sent to one process never reaches the next process on that node.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
 #include "base/endpoint.h"
 #include "base/random.h"
@@ -73,8 +75,8 @@ class SimNetwork {
   // The link's own faults, at first a copy of the defaults.
   LinkFaults& link(const std::string& from, const std::string& to);
 
-  void Cut(const std::string& from, const std::string& to) { cut_.emplace(from, to); }
-  void Heal(const std::string& from, const std::string& to) { cut_.erase({from, to}); }
+  void Cut(const std::string& from, const std::string& to) { LinkOf(from, to).cut = true; }
+  void Heal(const std::string& from, const std::string& to) { LinkOf(from, to).cut = false; }
   // Both ways, with every node known so far.
   void Isolate(const std::string& node);
   // Ends all cuts and clogs.
@@ -113,7 +115,15 @@ class SimNetwork {
 
  private:
   friend class SimTransport;
-  using Link = std::pair<std::string, std::string>;
+  struct Link {
+    std::string from;
+    std::string to;
+    std::optional<LinkFaults> faults;  // Without them it follows the defaults.
+    bool cut = false;
+    base::MonotonicTime clogged_until{0};
+    uint64_t reset_epoch = 0;
+    std::array<uint64_t, kVerbClassCount> bytes_on_way = {};
+  };
 
   struct Packet {
     Endpoint from;
@@ -137,25 +147,24 @@ class SimNetwork {
   bool QueueFull(const SimTransport& from, const Endpoint& to, Verb verb, size_t bytes);
   // To whoever listens at `packet.to` now, or, if it is given, to `to_instance` alone.
   void Send(Packet packet, Verb verb);
-  void Transmit(const Link& link, Packet packet);
-  void Arrive(const Link& link, Packet packet);
+  void Transmit(Link& link, Packet packet);
+  void Arrive(Link& link, Packet packet);
   void Refuse(const Packet& packet);
   // All pending calls from `instance` to `to` break, after a while.
   void BreakCalls(uint64_t instance, const Endpoint& to);
   absl::Duration Delay(const Link& link);
   const LinkFaults& FaultsOf(const Link& link) const;
   std::string NameOf(const Endpoint& endpoint) const;
-  uint64_t& ResetEpoch(const Link& link);
+  Link& LinkOf(const std::string& from, const std::string& to);
+  Link& LinkOf(const Endpoint& from, const Endpoint& to);
 
   base::sim::Simulation& simulation_;
   base::RandomStream random_;
   LinkFaults defaults_;
   Filter filter_;
-  std::map<Link, LinkFaults> links_;
-  std::set<Link> cut_;
-  std::map<Link, base::MonotonicTime> clogged_until_;
-  std::map<Link, uint64_t> reset_epochs_;  // by the names in order
-  std::map<std::pair<Link, VerbClass>, uint64_t> bytes_on_way_;
+  std::map<std::pair<std::string, std::string>, Link> links_;  // None is ever removed.
+  // A cache of the links by their ends' addresses. Nothing iterates over it.
+  absl::flat_hash_map<Endpoint, absl::flat_hash_map<Endpoint, Link*>> routes_;
   std::map<Endpoint, std::string> names_;  // every address ever used
   std::map<uint64_t, SimTransport*> instances_;
   std::map<Endpoint, uint64_t> listeners_;

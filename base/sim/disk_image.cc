@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_split.h"
 #include "base/real/io_error.h"
 #include "base/status_macros.h"
@@ -16,10 +17,10 @@ namespace {
 using Change = DiskNode::Change;
 
 // "" and "." are where one is; ".." is not simulated, and no name of ours contains it.
-std::vector<std::string> PartsOf(const std::string& path) {
-  std::vector<std::string> parts;
+absl::InlinedVector<std::string_view, 8> PartsOf(const std::string& path) {
+  absl::InlinedVector<std::string_view, 8> parts;
   for (const absl::string_view part : absl::StrSplit(path, '/')) {
-    if (!part.empty() && part != ".") parts.emplace_back(part);
+    if (!part.empty() && part != ".") parts.emplace_back(part.data(), part.size());
   }
   return parts;
 }
@@ -41,9 +42,9 @@ DiskImage::~DiskImage() {
 }
 
 std::vector<DiskNodePtr> DiskImage::LiveNodes() {
-  std::erase_if(nodes_, [](const auto& node) { return node.expired(); });
+  std::erase_if(nodes_, [](const auto& node) { return node.first.expired(); });
   std::vector<DiskNodePtr> live;
-  for (const auto& node : nodes_) live.push_back(node.lock());
+  for (const auto& node : nodes_) live.push_back(node.first.lock());
   return live;
 }
 
@@ -51,27 +52,27 @@ DiskNodePtr DiskImage::NewNode(bool is_directory) {
   auto node = std::make_shared<DiskNode>();
   node->is_directory = is_directory;
   if (nodes_.size() % 128 == 127) LiveNodes();
-  nodes_.push_back(node);
+  nodes_.emplace_back(node, node.get());
   return node;
 }
 
 DiskNodePtr DiskImage::Find(const std::string& path) const {
-  DiskNodePtr node = root_;
-  for (const std::string& part : PartsOf(path)) {
-    const auto it = node->current.find(part);
-    if (it == node->current.end()) return nullptr;
-    node = it->second;
+  const DiskNodePtr* node = &root_;
+  for (const std::string_view part : PartsOf(path)) {
+    const auto it = (*node)->current.find(part);
+    if (it == (*node)->current.end()) return nullptr;
+    node = &it->second;
   }
-  return node;
+  return *node;
 }
 
 absl::StatusOr<DiskImage::Place> DiskImage::PlaceOf(const std::string& path,
                                                     std::string_view what) const {
-  std::vector<std::string> parts = PartsOf(path);
+  auto parts = PartsOf(path);
   if (parts.empty()) return IoError(what, path, EINVAL);
-  Place place{.directory = root_, .name = std::move(parts.back())};
+  Place place{.directory = root_, .name = std::string(parts.back())};
   parts.pop_back();
-  for (const std::string& part : parts) {
+  for (const std::string_view part : parts) {
     const auto it = place.directory->current.find(part);
     if (it == place.directory->current.end()) return IoError(what, path, ENOENT);
     if (!it->second->is_directory) return IoError(what, path, ENOTDIR);
@@ -174,10 +175,10 @@ absl::Status DiskImage::Link(const std::string& from, const std::string& to) {
 
 absl::Status DiskImage::MakeDirectories(const std::string& path) {
   DiskNodePtr directory = root_;
-  for (const std::string& part : PartsOf(path)) {
+  for (const std::string_view part : PartsOf(path)) {
     auto it = directory->current.find(part);
     if (it == directory->current.end()) {
-      AddName(*directory, part, NewNode(true));
+      AddName(*directory, std::string(part), NewNode(true));
       it = directory->current.find(part);
     }
     if (!it->second->is_directory) return IoError("make directory", path, ENOTDIR);
@@ -224,9 +225,8 @@ uint64_t DiskImage::FreeBytes() const {
 
 uint64_t DiskImage::UsedBytes() const {
   uint64_t used = 0;
-  for (const auto& weak : nodes_) {
-    const DiskNodePtr node = weak.lock();
-    if (node != nullptr && node->links + node->opens > 0) used += node->content.size();
+  for (const auto& [weak, node] : nodes_) {
+    if (!weak.expired() && node->links + node->opens > 0) used += node->content.size();
   }
   return used;
 }

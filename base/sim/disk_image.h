@@ -9,11 +9,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -49,8 +51,8 @@ struct DiskNode {
     DiskNodePtr node;
     std::shared_ptr<CrossRename> cross;  // of a kAdd and a kRemove that are one rename
   };
-  std::map<std::string, DiskNodePtr> current;
-  std::map<std::string, DiskNodePtr> durable;
+  std::map<std::string, DiskNodePtr, std::less<>> current;
+  std::map<std::string, DiskNodePtr, std::less<>> durable;
   std::vector<Change> unsynced;
 };
 
@@ -105,7 +107,8 @@ class DiskImage {
   std::vector<DiskNodePtr> LiveNodes();
 
   DiskNodePtr root_;
-  std::vector<std::weak_ptr<DiskNode>> nodes_;  // all, in the order of their creation
+  // All, in the order of their creation. The plain pointer spares UsedBytes an atomic operation for each.
+  std::vector<std::pair<std::weak_ptr<DiskNode>, const DiskNode*>> nodes_;
   uint64_t sequence_ = 0;
   uint64_t capacity_ = std::numeric_limits<uint64_t>::max();
 };

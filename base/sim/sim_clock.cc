@@ -12,7 +12,7 @@ constexpr int64_t kMillion = 1'000'000;
 }  // namespace
 
 int64_t SimClock::LocalNanos() const {
-  // Every step asks every loop for the time, and a division of 128 bits would be a twentieth of a simulation.
+  // A division of 128 bits would be a twentieth of a simulation.
   const int64_t elapsed = simulation_.now().nanos - drift_since_global_;
   const int64_t rate = kMillion + drift_ppm_;
   return drift_since_local_ + elapsed / kMillion * rate + elapsed % kMillion * rate / kMillion;
@@ -29,6 +29,7 @@ void SimClock::SetDrift(int64_t parts_per_million) {
   drift_since_local_ = LocalNanos();
   drift_since_global_ = simulation_.now().nanos;
   drift_ppm_ = parts_per_million;
+  simulation_.ForgetDueTimes();
 }
 
 void SimClock::RestartMonotonic(MonotonicTime start) {
@@ -40,7 +41,9 @@ MonotonicTime SimClock::GlobalTimeOf(MonotonicTime local) const {
   const Wide wanted = static_cast<Wide>(local.nanos) - monotonic_offset_ - drift_since_local_;
   const Wide rate = kMillion + drift_ppm_;
   // Rounded up: at the time that is returned the local clock has reached `local`.
-  const Wide elapsed = wanted <= 0 ? 0 : (wanted * kMillion + rate - 1) / rate;
+  const Wide elapsed = wanted <= 0       ? 0
+                       : drift_ppm_ == 0 ? wanted
+                                         : (wanted * kMillion + rate - 1) / rate;
   const Wide global = elapsed + drift_since_global_;
   if (global >= MonotonicTime::Infinite().nanos) return MonotonicTime::Infinite();
   return {static_cast<int64_t>(global)};

@@ -15,7 +15,7 @@ class SimClock final : public Clock {
   // 2026-01-01 00:00:00 UTC: wall time of a node without skew when the simulation starts.
   static constexpr int64_t kEpochWallMicros = 1'767'225'600'000'000;
 
-  explicit SimClock(const Simulation& simulation) : simulation_(simulation) {}
+  explicit SimClock(Simulation& simulation) : simulation_(simulation) {}
 
   MonotonicTime Now() const override;
   int64_t WallMicros() const override;
@@ -34,7 +34,7 @@ class SimClock final : public Clock {
   // Local nanoseconds that have passed since the simulation started.
   int64_t LocalNanos() const;
 
-  const Simulation& simulation_;
+  Simulation& simulation_;
   int64_t drift_ppm_ = 0;
   int64_t drift_since_global_ = 0;
   int64_t drift_since_local_ = 0;

@@ -57,9 +57,10 @@ void SimFileSystem::Start(DiskOp op, std::string path, Effect effect) {
   if (!node_.running()) return;
   Count(op, path);
   const uint64_t number = operations_;
-  InFlight operation{.op = op, .path = path, .loop = &Loop::Current(), .effect = std::move(effect)};
-  operation.fault = NextFault(op, path);
-  in_flight_.emplace(number, std::move(operation));
+  absl::Status fault = NextFault(op, path);
+  in_flight_.emplace_hint(
+      in_flight_.end(), number,
+      InFlight{op, std::move(path), &Loop::Current(), std::move(fault), std::move(effect)});
   node_.simulation().After(Latency(op), StrCat("disk of ", node_.name()),
                            [this, number] { Complete(number); });
   if (number != crash_at_) return;
@@ -67,10 +68,9 @@ void SimFileSystem::Start(DiskOp op, std::string path, Effect effect) {
 }
 
 void SimFileSystem::Complete(uint64_t number) {
-  const auto it = in_flight_.find(number);
-  if (it == in_flight_.end()) return;  // a crash came first
-  const InFlight operation = std::move(it->second);
-  in_flight_.erase(it);
+  const auto taken = in_flight_.extract(number);
+  if (taken.empty()) return;  // a crash came first
+  InFlight& operation = taken.mapped();
   operation.loop->Post(operation.effect(operation.fault));
 }
 

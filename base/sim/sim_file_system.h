@@ -17,7 +17,6 @@
 #include <errno.h>
 
 #include <cstdint>
-#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
@@ -133,7 +132,7 @@ class SimFileSystem final : public FileSystem {
 
   // Takes effect, given a fault to suffer or OK; returns what delivers the result on the caller's
   // loop.
-  using Effect = std::function<absl::AnyInvocable<void()>(const absl::Status& fault)>;
+  using Effect = absl::AnyInvocable<absl::AnyInvocable<void()>(const absl::Status& fault)>;
   struct InFlight {
     DiskOp op;
     std::string path;
@@ -144,17 +143,17 @@ class SimFileSystem final : public FileSystem {
 
   // Asks for an operation: `act` takes effect, given the fault to suffer (or OK), when it
   // completes.
-  template <typename T>
-  Task<T> Perform(DiskOp op, std::string path, std::function<T(const absl::Status& fault)> act) {
+  template <typename T, typename Act>
+  Task<T> Perform(DiskOp op, std::string path, Act act) {
     auto completion = std::make_shared<Completion<T>>();
     Start(op, std::move(path), [completion, act = std::move(act)](const absl::Status& fault) {
-      return [completion, result = act(fault)]() mutable { completion->Set(std::move(result)); };
+      return [completion, result = T(act(fault))]() mutable { completion->Set(std::move(result)); };
     });
     co_return co_await completion->Wait();
   }
   // The same for one that a fault leaves without effect.
-  template <typename T>
-  Task<T> PerformOrFail(DiskOp op, std::string path, std::function<T()> act) {
+  template <typename T, typename Act>
+  Task<T> PerformOrFail(DiskOp op, std::string path, Act act) {
     return Perform<T>(op, std::move(path), [act = std::move(act)](const absl::Status& fault) -> T {
       if (!fault.ok()) return fault;
       return act();

@@ -52,6 +52,7 @@ void SimLoop::Deliver(Work work) {
   std::deque<Work>& inbox = inboxes_[sender];
   if (inbox.empty()) senders_.insert(std::ranges::lower_bound(senders_, sender), sender);
   inbox.push_back(std::move(work));
+  ForgetDueTime();
 }
 
 void SimLoop::Ready(std::coroutine_handle<> handle) { ReadyFor(CurrentOwner(), handle); }
@@ -65,6 +66,7 @@ void SimLoop::ReadyFor(WorkOwner owner, std::coroutine_handle<> handle) {
 void SimLoop::Queue(Work work) {
   starvation_->Queued(work.owner);
   scheduler_->Push(std::move(work));
+  ForgetDueTime();
 }
 
 void SimLoop::RunPiece() {
@@ -74,12 +76,21 @@ void SimLoop::RunPiece() {
   scheduler_->EndPiece();
 }
 
-bool SimLoop::Runnable() const { return scheduler_->size() > 0 || !senders_.empty() || TimerDue(); }
+bool SimLoop::HasQueuedWork() const { return scheduler_->size() > 0 || !senders_.empty(); }
 
-MonotonicTime SimLoop::NextTimerGlobal() const { return clock_.GlobalTimeOf(NextTimer()); }
+bool SimLoop::HasDueWork() {
+  if (HasQueuedWork() || TimerDue()) return true;
+  ForgetDueTime();
+  return false;
+}
+
+MonotonicTime SimLoop::FindDueTime() const {
+  return HasQueuedWork() ? MonotonicTime{0} : clock_.GlobalTimeOf(NextTimer());
+}
 
 void SimLoop::RunOne(RandomStream& random) {
   Enter enter(this);
+  ForgetDueTime();
   const size_t timer_choices = TimerDue() ? 1 : 0;
   const size_t ready_choices = scheduler_->size() == 0 ? 0 : 1;
   size_t choice = random.Below(timer_choices + ready_choices + senders_.size());

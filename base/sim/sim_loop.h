@@ -4,6 +4,7 @@
 #include <coroutine>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,9 +37,14 @@ class SimLoop final : public Loop {
   int shard() const { return shard_; }
 
   // For the scheduler:
-  bool Runnable() const;
-  // When the first timer is due, in global time.
-  MonotonicTime NextTimerGlobal() const;
+  bool Runnable(MonotonicTime global_now) { return DueAt() <= global_now && HasDueWork(); }
+  // The global time of the first timer, or 0 if work is queued. It is too early if that timer was cancelled from outside the loop.
+  MonotonicTime DueAt() {
+    if (!due_at_.has_value()) due_at_ = FindDueTime();
+    return *due_at_;
+  }
+  // The clock's rate has changed.
+  void ForgetDueTime() { due_at_.reset(); }
   // Runs what is due, one timer after another, or one piece of queued work. Requires Runnable().
   void RunOne(RandomStream& random);
 
@@ -51,11 +57,17 @@ class SimLoop final : public Loop {
     const MonotonicTime next = NextTimer();
     return next != MonotonicTime::Infinite() && next <= clock_.Now();
   }
+  bool HasQueuedWork() const;
+  bool HasDueWork();
+  MonotonicTime FindDueTime() const;
+  void OnEarlierTimer() override { ForgetDueTime(); }
   void Deliver(Work work);
   void Queue(Work work);
   void RunPiece();
   void DropQueues();
 
+  // Every step asks every loop, and most are idle.
+  std::optional<MonotonicTime> due_at_;
   Simulation& simulation_;
   const SimClock& clock_;
   const uint32_t id_;

@@ -100,7 +100,7 @@ void SimNode::Crash(bool power_loss) {
     if (power_loss) CrashNow();
     return;
   }
-  crash_requested_ = true;
+  crash_requested_ = simulation_.crash_requested_ = true;
   power_loss_requested_ |= power_loss;
   if (!simulation_.in_step()) CrashNow();
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <functional>
 
 #include "base/check.h"
 #include "base/checksum.h"
@@ -66,31 +67,44 @@ RandomStream Simulation::TimingStream(std::string_view name) const {
 }
 
 void Simulation::At(MonotonicTime when, std::string what, absl::AnyInvocable<void()> act) {
-  events_.emplace(std::make_pair(std::max(when, now_), next_event_sequence_++),
-                  WorldEvent{std::move(what), std::move(act)});
+  events_.push_back({{std::max(when, now_), next_event_sequence_++},
+                     std::make_unique<WorldEvent>(std::move(what), std::move(act))});
+  std::ranges::push_heap(events_, std::greater(), &PendingEvent::time_and_sequence);
+}
+
+MonotonicTime Simulation::NextEventTime() const {
+  return events_.empty() ? MonotonicTime::Infinite() : events_.front().time_and_sequence.first;
 }
 
 void Simulation::RunDueEvent() {
-  auto first = events_.begin();
-  WorldEvent event = std::move(first->second);
-  const uint64_t sequence = first->first.second;
-  events_.erase(first);
-  trace_.Fold(now_, "world", event.what, sequence);
+  std::ranges::pop_heap(events_, std::greater(), &PendingEvent::time_and_sequence);
+  const PendingEvent due = std::move(events_.back());
+  events_.pop_back();
+  trace_.Fold(now_, "world", due.event->what, due.time_and_sequence.second);
   Loop::Enter outside(nullptr);
-  event.act();
+  due.event->act();
 }
 
 void Simulation::CollectRunnable() {
   runnable_.clear();
   for (SimLoop* loop : loops_) {
-    if (loop->Runnable()) runnable_.push_back(loop);
+    if (loop->Runnable(now_)) runnable_.push_back(loop);
+  }
+}
+
+void Simulation::ForgetDueTimes() {
+  for (const auto& node : nodes_) {
+    if (!node->running()) continue;
+    for (SimLoop* loop : node->executor().loops()) loop->ForgetDueTime();
   }
 }
 
 bool Simulation::Step() {
   ++steps_;
-  for (auto& node : nodes_) node->CarryOutRequestedCrash();
-  if (!events_.empty() && events_.begin()->first.first <= now_) {
+  if (std::exchange(crash_requested_, false)) {
+    for (auto& node : nodes_) node->CarryOutRequestedCrash();
+  }
+  if (NextEventTime() <= now_) {
     RunDueEvent();
     return true;
   }
@@ -106,9 +120,8 @@ bool Simulation::Step() {
 }
 
 bool Simulation::AdvanceTime(MonotonicTime limit) {
-  MonotonicTime next = MonotonicTime::Infinite();
-  if (!events_.empty()) next = events_.begin()->first.first;
-  for (SimLoop* loop : loops_) next = std::min(next, loop->NextTimerGlobal());
+  MonotonicTime next = NextEventTime();
+  for (SimLoop* loop : loops_) next = std::min(next, loop->DueAt());
   if (next == MonotonicTime::Infinite()) return false;
   now_ = std::max(now_, std::min(next, limit));
   return true;

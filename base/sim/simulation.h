@@ -23,9 +23,9 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
@@ -100,18 +100,25 @@ class Simulation {
   bool in_step() const { return in_step_; }
 
  private:
+  friend class SimClock;
   friend class SimNode;
   struct WorldEvent {
     std::string what;
     absl::AnyInvocable<void()> act;
+  };
+  struct PendingEvent {
+    std::pair<MonotonicTime, uint64_t> time_and_sequence;
+    std::unique_ptr<WorldEvent> event;
   };
 
   // One step at the current time; false if nothing can be done now.
   bool Step();
   // Moves time to the next event or timer, at most to `limit`; false if there is none at all.
   bool AdvanceTime(MonotonicTime limit);
+  MonotonicTime NextEventTime() const;
   void RunDueEvent();
   void CollectRunnable();
+  void ForgetDueTimes();
 
   SimulationOptions options_;
   RandomStream scheduler_;
@@ -121,7 +128,8 @@ class Simulation {
   uint64_t next_event_sequence_ = 0;
   uint32_t next_loop_id_ = 1;
   bool in_step_ = false;
-  absl::btree_map<std::pair<MonotonicTime, uint64_t>, WorldEvent> events_;
+  bool crash_requested_ = false;      // by some node, since the last step
+  std::vector<PendingEvent> events_;  // a heap, with the earliest in front
   std::vector<std::unique_ptr<SimNode>> nodes_;
   std::vector<SimLoop*> loops_;  // of running nodes
   std::vector<SimLoop*> runnable_;

@@ -4,9 +4,10 @@
 // kOwedMax before it runs. The credit of idle classes explains up to a fifth of that.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <map>
 #include <utility>
+#include <vector>
 
 #include "base/async/owner.h"
 
@@ -17,33 +18,42 @@ class StarvationCheck {
   static constexpr double kOwedMax = 2000;
 
   void Queued(const WorkOwner& owner) {
-    Waiting& queue = waiting_[{owner.work_class, owner.is_long()}];
-    ++queue.pieces;
-    queue.shares = owner.shares;
+    auto queue = Find(owner);
+    if (queue == waiting_.end()) queue = waiting_.insert(queue, {KeyOf(owner)});
+    ++queue->pieces;
+    queue->shares = owner.shares;
   }
 
   // False: another queue starves.
   [[nodiscard]] bool Ran(const WorkOwner& owner) {
-    const auto own = waiting_.find({owner.work_class, owner.is_long()});
+    const auto own = Find(owner);
     double all_shares = 0;
-    for (const auto& [key, queue] : waiting_) all_shares += queue.shares;
+    for (const Waiting& queue : waiting_) all_shares += queue.shares;
     bool is_fair = true;
-    for (auto& [key, queue] : waiting_) {
+    for (Waiting& queue : waiting_) {
       if (owner.work_class != WorkOwner::kNode) queue.owed += queue.shares / all_shares;
       is_fair &= queue.owed < kOwedMax;
     }
-    own->second.owed = 0;
-    if (--own->second.pieces == 0) waiting_.erase(own);
+    own->owed = 0;
+    if (--own->pieces == 0) waiting_.erase(own);
     return is_fair;
   }
 
  private:
+  using Key = std::pair<uint32_t, bool>;
   struct Waiting {
+    Key key;
     size_t pieces = 0;
     double shares = 0;
     double owed = 0;
   };
-  std::map<std::pair<uint32_t, bool>, Waiting> waiting_;
+
+  static Key KeyOf(const WorkOwner& owner) { return {owner.work_class, owner.is_long()}; }
+  std::vector<Waiting>::iterator Find(const WorkOwner& owner) {
+    return std::ranges::find(waiting_, KeyOf(owner), &Waiting::key);
+  }
+
+  std::vector<Waiting> waiting_;
 };
 
 }  // namespace tholos::base::sim

@@ -16,6 +16,7 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
+#include "absl/synchronization/mutex.h"
 #include "base/check.h"
 #include "base/strings.h"
 #include "tests/sim/isolated_run.h"
@@ -212,6 +213,7 @@ int RunPlanFile(const Options& options, char** argv) {
 }  // namespace tholos::sim
 
 int main(int argc, char** argv) {
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   tholos::sim::Options options;
   CLI::App app{"Runs whole clusters under the deterministic simulator"};
   app.add_option("--first", options.first, "The first seed")->capture_default_str();
