@@ -366,19 +366,21 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (changing) return "the ring is changing";
   if (participant_.paused) return "repair is paused";
   if (context_.options.interval == absl::InfiniteDuration()) return "repair_interval is 0";
-  // Another replica may have repaired the table since this node's attempt failed.
+  // Since this node's attempt failed, another replica may have repaired the tokens, or a ring change may have moved them away.
   const auto failure = failures_.find(table.id);
   const TableRecord& record = ledger_.Peek(table.id);
+  const TokenSet shared = SharedTokens(*groups, context_.self);
   if (failure != failures_.end() &&
-      !record.passes.UpTo(failure->second.tokens, failure->second.seconds - 1).empty())
+      !record.passes
+           .UpTo(replica::Common(failure->second.tokens, shared), failure->second.seconds - 1)
+           .empty())
     return failure->second.text;
   if (const auto pace = paces_.find(table.id);
       pace != paces_.end() &&
-      pace->second.hints_first.Span(SharedTokens(*groups, context_.self)).second >
-          context_.MonotonicMillis() &&
+      pace->second.hints_first.Span(shared).second > context_.MonotonicMillis() &&
       AnyNodeHasHints(context_))
     return "a pass waits for the delivery of hints";
-  const bool is_proven = Unproven(record, SharedTokens(*groups, context_.self)).empty();
+  const bool is_proven = Unproven(record, shared).empty();
   // A table that was never written here has nothing that the others could lack.
   const bool is_unused = record.newest_file == 0 && context_.state.FindMarks(table.id) == nullptr;
   return is_proven || is_unused || CareOf(state, table) != Care::kFull ? "" : "a pass is due";
