@@ -122,6 +122,7 @@ tholos_module(data
     types/parametrised_test.cc
     types/text_codec_test.cc
   TEST_DEPS base_sim)
+target_link_libraries(tholos_data PRIVATE $<BUILD_LOCAL_INTERFACE:Boost::headers>)
 
 tholos_fuzzer(data_codec_fuzz SOURCES codec_fuzz.cc LIBS tholos_data)
 tholos_fuzzer(data_schema_fuzz SOURCES schema/schema_fuzz.cc LIBS tholos_data)

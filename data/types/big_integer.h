@@ -1,15 +1,14 @@
-// Integers of any size, for varint and decimal: a sign and limbs of 32 bits. Addition and
-// comparison are linear, multiplication, division and the way to decimal digits quadratic; the
-// values of CQL are bounded (kVarintBytesMax).
+// Integers of any size, for varint and decimal. Multiplication, division and the way to decimal
+// digits are quadratic; the values of CQL are bounded (kVarintBytesMax).
 #pragma once
 
 #include <compare>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 namespace tholos::data {
 
@@ -28,8 +27,8 @@ class BigInteger {
   std::optional<int64_t> ToInt64() const;  // nothing if it does not fit
   double ToDouble() const;                 // rounded; infinity beyond the largest
 
-  bool IsZero() const { return limbs_.empty(); }
-  bool IsNegative() const { return negative_; }
+  bool IsZero() const { return boxed_ == nullptr; }
+  bool IsNegative() const;
 
   BigInteger operator-() const;
   friend BigInteger operator+(const BigInteger& a, const BigInteger& b);
@@ -41,18 +40,13 @@ class BigInteger {
   // 10 to the power of `exponent`.
   static BigInteger PowerOfTen(uint32_t exponent);
 
-  friend bool operator==(const BigInteger&, const BigInteger&) = default;
+  friend bool operator==(const BigInteger& a, const BigInteger& b) { return a <=> b == 0; }
   friend std::strong_ordering operator<=>(const BigInteger& a, const BigInteger& b);
 
  private:
-  using Limbs = std::vector<uint32_t>;  // the least significant first, the last not 0
-  BigInteger(bool negative, Limbs limbs);
-  static int CompareLimbs(const Limbs& a, const Limbs& b);
-  static Limbs AddLimbs(const Limbs& a, const Limbs& b);
-  static Limbs SubtractLimbs(const Limbs& a, const Limbs& b);  // a >= b
-
-  bool negative_ = false;
-  Limbs limbs_;
+  // Holds Boost's cpp_int, whose header takes seconds to compile and is not installed with ours.
+  struct Boxed;
+  std::shared_ptr<const Boxed> boxed_;  // null for 0
 };
 
 }  // namespace tholos::data

@@ -159,6 +159,9 @@ TEST(InetLiteral, EveryForm) {
     std::string shown;
     size_t bytes;
   } cases[] = {{"127.0.0.1", "127.0.0.1", 4},
+               {"010.000.000.001", "10.0.0.1", 4},
+               {"[fe80::1%eth0]", "fe80::1", 16},
+               {"::102:304", "::1.2.3.4", 16},
                {"::", "::", 16},
                {"::1", "::1", 16},
                {"2001:DB8::1", "2001:db8::1", 16},
@@ -181,6 +184,7 @@ TEST(InetLiteral, EveryForm) {
         "1.2.3.4::", "::1.2.3", "01234.1.1.1"}) {
     EXPECT_FALSE(inet.FromText(text).ok()) << text;
   }
+  EXPECT_FALSE(inet.FromText(std::string_view("::1\0:2", 6)).ok());
 }
 
 TEST(NumberLiteral, DecimalsKeepTheirScale) {
