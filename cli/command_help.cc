@@ -113,7 +113,7 @@ std::vector<CommandGroup> CommandGroups() {
         {"bench", "bench --seconds 10 write read"},
         {"version", "version"},
         {"help", "help backup restore"}}},
-      {"", {{"repairs", "repairs"}, {"restore", "restore shop.orders before-deploy"}}}};
+      {"", {{"restore", "restore shop.orders before-deploy"}}}};
 }
 
 class GroupedHelp : public CLI::Formatter {

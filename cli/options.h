@@ -39,7 +39,7 @@ void AddMaintenance(CLI::App& app, GlobalOptions& global);  // flush, compact, m
 
 void AddSnapshot(CLI::App& app, GlobalOptions& global);     // snapshot, snapshots, restore
 void AddBackup(CLI::App& app, GlobalOptions& global);       // backup, undrop
-void AddRepair(CLI::App& app, GlobalOptions& global);       // repairs, repair
+void AddRepair(CLI::App& app, GlobalOptions& global);       // repair
 void AddRingChanges(CLI::App& app, GlobalOptions& global);  // decommission, remove, tasks, cancel
 void AddCertificates(CLI::App& app);                        // offline, as the next
 void AddSSTable(CLI::App& app);

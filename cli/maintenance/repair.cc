@@ -1,4 +1,4 @@
-// tholos repairs, repair: ranges of nodes that lack writes, and making them whole.
+// tholos repair: of tables, of ranges, or of what has lost hints.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cmath>
@@ -29,36 +29,6 @@ struct RepairOptions {
   bool preview = false;
   double rate_mib = kRepairMibPerSecond;
 };
-
-std::string AddressOf(const std::map<std::string, RepairNode>& nodes, const std::string& id) {
-  const auto node = nodes.find(id);
-  return node == nodes.end() ? absl::StrCat(id, " (has left)") : node->second.address;
-}
-
-void ListRepairs(const GlobalOptions& global) {
-  std::cerr << "note: this lists only ranges with dropped hints. `tholos repair status` shows all "
-               "tables\n";
-  const auto nodes = RepairNodes(global);
-  std::vector<std::vector<std::string>> rows;
-  NodeResponses responses;
-  for (const RepairNeeded& each : ListRepairNeeds(global, nodes, &responses)) {
-    const absl::Time since = absl::FromUnixMicros(each.need.since_micros());
-    rows.push_back({AddressOf(nodes, each.need.host_id()), RepairTableText(each.need),
-                    TokenRangeText(each.need.start(), each.need.end()),
-                    absl::FormatTime("%Y-%m-%d %H:%M:%S", since, absl::LocalTimeZone()),
-                    each.noted_by.address, each.need.why()});
-  }
-  if (rows.empty()) {
-    CheckReport(responses);
-    std::cout << (responses.all() ? "No range needs repair.\n"
-                                  : "The nodes that are up have dropped no hints.\n");
-    return;
-  }
-  std::sort(rows.begin(), rows.end());
-  std::cout << RenderListing(
-      {{"Lacks writes"}, {"Table"}, {"Range"}, {"Since"}, {"Noted by"}, {"Why"}}, rows);
-  CheckReport(responses);
-}
 
 void RunAndPrint(RangeRepairer& repairer, const RepairOptions& options,
                  pb::RepairRangeRequest request) {
@@ -155,10 +125,6 @@ void Repair(const GlobalOptions& global, const RepairOptions& options) {
 }  // namespace
 
 void AddRepair(CLI::App& app, GlobalOptions& global) {
-  CLI::App* list = app.add_subcommand(
-      "repairs",
-      "Lists the ranges whose hints were dropped. Its successor is `tholos repair status`");
-  list->callback([&global] { ListRepairs(global); });
   auto options = std::make_shared<RepairOptions>();
   CLI::App* repair = app.add_subcommand(
       "repair", "Runs a full repair on all replicas now, or controls scheduled repair");

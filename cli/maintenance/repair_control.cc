@@ -17,6 +17,10 @@
 namespace tholos::cli {
 namespace {
 
+std::string LocalTimeText(absl::Time time) {
+  return absl::FormatTime("%Y-%m-%d %H:%M:%S", time, absl::LocalTimeZone());
+}
+
 // A table on all nodes together.
 struct TableRepairs {
   bool replicated = false;
@@ -47,8 +51,7 @@ struct TableRepairs {
   std::string TimeText(int64_t seconds) const {
     if (!replicated) return "-";
     if (seconds == 0) return "none";
-    return absl::FormatTime("%Y-%m-%d %H:%M:%S", absl::FromUnixSeconds(seconds),
-                            absl::LocalTimeZone());
+    return LocalTimeText(absl::FromUnixSeconds(seconds));
   }
 
   std::string State(bool all_answered) const {
@@ -63,17 +66,41 @@ struct TableRepairs {
   }
 };
 
+void ShowDroppedHints(const std::map<std::string, RepairNode>& nodes,
+                      const std::vector<RepairNeeded>& needs) {
+  if (needs.empty()) return;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [need, noted_by] : needs) {
+    const auto node = nodes.find(need.host_id());
+    rows.push_back({node == nodes.end() ? need.host_id() + " (has left)" : node->second.address,
+                    RepairTableText(need), TokenRangeText(need.start(), need.end()),
+                    LocalTimeText(absl::FromUnixMicros(need.since_micros())), noted_by.address,
+                    need.why()});
+  }
+  std::ranges::sort(rows);
+  std::cout << "\nHints were dropped for these ranges. `tholos repair --dropped-hints` repairs "
+               "them now.\n"
+            << RenderListing(
+                   {{"Lacks writes"}, {"Table"}, {"Range"}, {"Since"}, {"Noted by"}, {"Why"}},
+                   rows);
+}
+
 void ShowRepairStatus(const GlobalOptions& global) {
+  const std::map<std::string, RepairNode> nodes = RepairNodes(global);
   std::map<std::string, TableRepairs> tables;
+  std::vector<RepairNeeded> needs;
   const NodeResponses responses = OnEveryNode(
-      global, RepairNodes(global),
-      [&tables](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
+      global, nodes,
+      [&](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
         v1::GetRepairStatusResponse response;
         grpc::Status status = connection.admin().GetRepairStatus(context, {}, &response);
-        if (status.ok()) ReportJsonOf("repair", node.address, response);
+        if (!status.ok()) return status;
+        ReportJsonOf("repair", node.address, response);
         for (const v1::TableRepairStatus& table : response.tables())
           tables[table.keyspace() + "." + table.table()].Add(table, node.address);
-        return status;
+        grpc::ClientContext second;
+        connection.SetDeadline(&second);
+        return AddRepairNeeds(connection, &second, node, &needs);
       });
   std::vector<std::vector<std::string>> rows;
   rows.reserve(tables.size());
@@ -89,6 +116,7 @@ void ShowRepairStatus(const GlobalOptions& global) {
                     : RenderListing(
                           {{"Table"}, {"Last pass"}, {"Horizon"}, {"Debt", true}, {"State"}},
                           rows));
+  ShowDroppedHints(nodes, needs);
   CheckReport(responses);
 }
 
@@ -141,7 +169,9 @@ void ScrubTable(const GlobalOptions& global, const std::string& name, bool disca
 }  // namespace
 
 void AddRepairControl(CLI::App& repair, GlobalOptions& global) {
-  repair.add_subcommand("status", "Shows how far each table is repaired, on all nodes")
+  repair
+      .add_subcommand("status",
+                      "Shows how far each table is repaired, and the ranges that have lost hints")
       ->callback([&global] { ShowRepairStatus(global); });
   for (const bool paused : {true, false}) {
     repair

@@ -94,6 +94,15 @@ void CheckReport(const NodeResponses& responses) {
     Fail("not all nodes that are up have answered, so this report is incomplete");
 }
 
+grpc::Status AddRepairNeeds(Connection& connection, grpc::ClientContext* context,
+                            const RepairNode& node, std::vector<RepairNeeded>* needs) {
+  pb::ListRepairNeedsResponse response;
+  grpc::Status status = connection.admin().ListRepairNeeds(context, {}, &response);
+  if (status.ok()) ReportJsonOf("repair_needs", node.address, response);
+  for (const pb::RepairNeed& need : response.needs()) needs->push_back({need, node});
+  return status;
+}
+
 std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
                                           const std::map<std::string, RepairNode>& nodes,
                                           NodeResponses* responses) {
@@ -101,11 +110,7 @@ std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
   const NodeResponses asked = OnEveryNode(
       global, nodes,
       [&needs](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
-        pb::ListRepairNeedsResponse response;
-        grpc::Status status = connection.admin().ListRepairNeeds(context, {}, &response);
-        if (status.ok()) ReportJsonOf("repair_needs", node.address, response);
-        for (const pb::RepairNeed& need : response.needs()) needs.push_back({need, node});
-        return status;
+        return AddRepairNeeds(connection, context, node, &needs);
       });
   if (responses != nullptr) *responses = asked;
   return needs;

@@ -49,6 +49,8 @@ struct RepairNeeded {
   v1::RepairNeed need;
   RepairNode noted_by;
 };
+grpc::Status AddRepairNeeds(Connection& connection, grpc::ClientContext* context,
+                            const RepairNode& node, std::vector<RepairNeeded>* needs);
 // All nodes are asked; those that do not answer are named on standard error.
 std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
                                           const std::map<std::string, RepairNode>& nodes,

@@ -37,7 +37,7 @@ int CheckHelpBelow(const std::string& parent) {
 TEST(Commands, AllHaveAnExampleAndTyposGetASuggestion) {
   EXPECT_GT(CheckHelpBelow(""), 45);
   EXPECT_THAT(OutputOfTool("help"), HasSubstr("Maintain tables:\n  repair "));
-  EXPECT_THAT(OutputOfTool("help"), testing::Not(HasSubstr("  repairs ")));
+  EXPECT_THAT(OutputOfTool("help"), testing::Not(HasSubstr("  restore ")));
   EXPECT_THAT(OutputOfTool("stauts", 2), HasSubstr("`tholos status`?"));
   EXPECT_THAT(OutputOfTool("backup crate", 2), HasSubstr("`tholos backup create`?"));
   EXPECT_THAT(OutputOfTool("drain", 2), HasSubstr("`tholos nodetool drain`?"));

@@ -15,7 +15,9 @@ namespace tholos::cluster_test {
 namespace {
 
 namespace pb = ::tholos::v1;
+using ::testing::AllOf;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 // Damages every hint of a node that is down; how many files there were.
 int DamageHints(const std::string& directory) {
@@ -103,7 +105,7 @@ class RepairTest : public testing::Test {
     cluster_.Start(2);
     ASSERT_TRUE(cluster_.WaitUp(3));
     ASSERT_TRUE(Eventually(absl::Seconds(30), [&] {
-      return Tholos({"repairs"}).output.find("did not verify") != std::string::npos;
+      return Tholos({"repair", "status"}).output.find("did not verify") != std::string::npos;
     }));
   }
 
@@ -126,7 +128,7 @@ TEST_F(RepairTest, ANodeThatIsRebuiltGetsWhatItLacks) {
 
 TEST_F(RepairTest, WhatIsListedIsRepairedAndForgotten) {
   ASSERT_NO_FATAL_FAILURE(LoseHints());
-  const ProcessResult listed = Tholos({"repairs"});
+  const ProcessResult listed = Tholos({"repair", "status"});
   EXPECT_EQ(listed.exit_code, 0);
   EXPECT_THAT(listed.output, HasSubstr(cluster_.host(2))) << "who lacks writes";
   EXPECT_THAT(listed.output, HasSubstr(cluster_.host(0))) << "who has noted it";
@@ -141,14 +143,15 @@ TEST_F(RepairTest, WhatIsListedIsRepairedAndForgotten) {
   const ProcessResult refused = Tholos({"repair", "--dropped-hints"});
   EXPECT_EQ(refused.exit_code, 1);
   EXPECT_THAT(refused.output, HasSubstr("UNAVAILABLE"));
-  EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("did not verify"));
+  EXPECT_THAT(Tholos({"repair", "status"}).output, HasSubstr("did not verify"));
   cluster_.Start(2);
   ASSERT_TRUE(cluster_.WaitUp(3));
 
   const ProcessResult repaired = Tholos({"repair", "--dropped-hints"});
   EXPECT_EQ(repaired.exit_code, 0) << repaired.output;
   EXPECT_THAT(repaired.output, HasSubstr("t.rows whole ring: 1 partition, 30 rows; 1 repaired"));
-  EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("No range needs repair."));
+  EXPECT_THAT(Tholos({"repair", "status"}).output,
+              AllOf(HasSubstr("t.rows"), Not(HasSubstr("Hints were dropped"))));
   EXPECT_EQ(RowsOfNode2(), 30);
   ASSERT_TRUE(cluster_.WaitUp(3));
 
@@ -156,7 +159,8 @@ TEST_F(RepairTest, WhatIsListedIsRepairedAndForgotten) {
   cluster_.Kill(0);
   cluster_.Start(0);
   ASSERT_TRUE(cluster_.WaitUp(3));
-  EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("No range needs repair."));
+  EXPECT_THAT(Tholos({"repair", "status"}).output,
+              AllOf(HasSubstr("t.rows"), Not(HasSubstr("Hints were dropped"))));
 }
 
 TEST_F(RepairTest, ATableOrARangeOfItByName) {
@@ -171,7 +175,7 @@ TEST_F(RepairTest, ATableOrARangeOfItByName) {
   const ProcessResult repaired = Tholos({"repair", "t.rows"});
   EXPECT_EQ(repaired.exit_code, 0) << repaired.output;
   EXPECT_THAT(repaired.output, HasSubstr("30 rows; 1 repaired"));
-  EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("all tables"))
+  EXPECT_THAT(Tholos({"repair", "status"}).output, HasSubstr("all tables"))
       << "one table does not clear what is of all";
 
   for (const auto& [arguments, message] :

@@ -23,7 +23,7 @@ def commands_print_json(cluster):
             ("metadata", "metadata", node.address),
             ("statements", "statements", '"calls": 1,'),
             ("repair status", "repair", '"table": "t"'),
-            ("repairs", "repair_needs", node.address),
+            ("repair status", "repair_needs", node.address),
             ("repair scrub k.t", "scrub", "k.t"),
             ("compact k.t", "compaction", '"sstables_after": "1"'),
             ("snapshots", "snapshots", "nightly"),
