@@ -184,8 +184,12 @@ bool HasStreamedOut(const Metadata& now, const ring::NodeId& self) {
          now.ring_change.has_value() && now.ring_change->switched && !now.RemovesAsDead(self);
 }
 
-base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::string& directory) {
-  return WriteSealed(fs, DecommissionedMarker(directory), "");
+base::Task<void> MarkDecommissioned(base::FileSystem& fs, base::Log& log, std::string directory) {
+  const absl::Status marked = co_await WriteSealed(fs, DecommissionedMarker(directory), "");
+  if (!marked.ok())
+    log.Error("cluster",
+              base::StrCat("cannot record the decommission, so wipe ", directory,
+                           " before this node joins again: ", base::ToStd(marked.message())));
 }
 
 base::Task<absl::Status> MarkForked(base::FileSystem& fs, std::string directory,

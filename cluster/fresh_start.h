@@ -35,7 +35,8 @@ struct StartSettings {
 
 // `self` is leaving of its own accord, and its ranges have been streamed to their new replicas.
 bool HasStreamedOut(const Metadata& now, const ring::NodeId& self);
-base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::string& directory);
+// A failure is logged. Without the marker, the next start keeps the old data and refuses to serve.
+base::Task<void> MarkDecommissioned(base::FileSystem& fs, base::Log& log, std::string directory);
 
 // Runs with the directory locked, before anything in it is opened. If its files cannot be read,
 // nothing is deleted, and the start reports that later. Errors are those of deleting.

@@ -62,7 +62,6 @@ struct Config {
   uint64_t commitlog_memory = 512u << 20;  // on disk, a shard
   std::string commitlog_sync = "batch";
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
-  std::string commitlog_archive;  // a directory; empty: none
   bool incremental_backups = false;
   absl::Duration auto_snapshot_ttl = absl::Hours(24);  // infinite: given as 0, and none is taken
   bool hinted_handoff = true;

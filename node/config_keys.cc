@@ -357,7 +357,6 @@ std::vector<ConfigKey> NodeKeys() {
       Choice("commitlog_sync", &Config::commitlog_sync, {"batch", "periodic"}),
       Span("commitlog_sync_period", &Config::commitlog_sync_period, absl::Milliseconds(1),
            absl::Minutes(1)),
-      Text("commitlog_archive", &Config::commitlog_archive),
       Switch("incremental_backups", &Config::incremental_backups),
       Bound("auto_snapshot_ttl", &Config::auto_snapshot_ttl, absl::Seconds(1), absl::Hours(8760)),
       Switch("hinted_handoff", &Config::hinted_handoff),

@@ -173,7 +173,6 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.commitlog_sync = config.commitlog_sync == "periodic" ? storage::CommitLogSync::kPeriodic
                                                                : storage::CommitLogSync::kBatch;
   options.commitlog_sync_period = config.commitlog_sync_period;
-  options.commitlog_archive_directory = config.commitlog_archive;
   options.incremental_backups = config.incremental_backups;
   options.backup.auto_snapshot_ttl = config.auto_snapshot_ttl == absl::InfiniteDuration()
                                          ? absl::ZeroDuration()
@@ -594,11 +593,6 @@ int Main(int argc, char** argv) {
     std::fprintf(stderr, "tholosd: %s\n", std::string(config.status().message()).c_str());
     return ServiceManager().Fail(config.status(), 2);
   }
-  if (!config->commitlog_archive.empty() || config->incremental_backups)
-    std::fputs(
-        "tholosd: commitlog_archive and incremental_backups still work, but `tholos backup "
-        "schedule --ship-logs 30s` replaces them\n",
-        stderr);
   if (shows_settings) {
     std::fputs(ShowConfig(*config).c_str(), stdout);
     return 0;

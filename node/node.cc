@@ -352,7 +352,6 @@ base::Task<absl::Status> NodeImpl::OpenStorage() {
   options.commitlog_bytes_max = options_.commitlog_bytes_max;
   options.commitlog_sync = options_.commitlog_sync;
   options.commitlog_sync_period = options_.commitlog_sync_period;
-  options.commitlog_archive_directory = options_.commitlog_archive_directory;
   options.incremental_backups = options_.incremental_backups;
   options.mutation_bytes_max = options_.mutation_bytes_max;
   options.faults = options_.faults;
@@ -632,7 +631,7 @@ base::Task<void> NodeImpl::ReportLeft() {
   }
   if (options_.may_start_fresh && streamed_out_ &&
       (!transfers || co_await coordinator_->HasTransferred()))
-    (void)co_await cluster::MarkDecommissioned(deps_.fs, options_.data_directory);
+    co_await cluster::MarkDecommissioned(deps_.fs, deps_.log, options_.data_directory);
   if (ring_mover_->has_follower()) co_await jobs_.Sleep(kLastAnswerTime);
   if (options_.on_left != nullptr) options_.on_left();
 }

@@ -93,7 +93,6 @@ struct NodeOptions {
   uint64_t commitlog_bytes_max = 512u << 20;
   storage::CommitLogSync commitlog_sync = storage::CommitLogSync::kBatch;
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
-  std::string commitlog_archive_directory;  // empty: none
   bool incremental_backups = false;
   bool keeps_reserve_file = false;  // storage/disk/disk_budget.h
   base::Tunable<bool> hinted_handoff =

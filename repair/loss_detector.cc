@@ -436,6 +436,7 @@ base::Task<void> LossDetector::Verify() {
     context_.state.SetUnverified(false);
     co_return;
   }
+  // Run tries again as long as the loss is not recorded, and reports the error.
   (co_await OpenGaps()).IgnoreError();
 }
 

@@ -72,9 +72,6 @@ struct NodeInfo {
            a.native == b.native && a.datacenter == b.datacenter && a.rack == b.rack &&
            a.status == b.status && a.tokens == b.tokens;
   }
-  bool SameMoment(const NodeInfo& other) const {
-    return serving == other.serving && schema_digest == other.schema_digest;
-  }
 };
 
 // Datacenters are numbered in a ClusterState, by name; kNoDatacenter is of a node that is not

@@ -32,9 +32,6 @@ struct EngineOptions {
   uint64_t memtable_bytes_max = 256 << 20;
   CommitLogSync commitlog_sync = CommitLogSync::kBatch;
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
-  // Segments that are full are linked (or copied) into <here>/<layout>-<shard>/ for restores to a
-  // point in time; nothing removes them from there. Empty: they are not kept.
-  std::string commitlog_archive_directory;
   uint64_t commitlog_segment_bytes = 32 << 20;
   // All segments of a shard that hold records; passing it forces flushes of the oldest data.
   uint64_t commitlog_bytes_max = 512 << 20;

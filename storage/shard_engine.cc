@@ -140,10 +140,6 @@ base::Task<absl::Status> ShardEngine::OpenLog() {
   options.next_segment_bytes = [this] { return NextSegmentBytes(); };
   options.sync = options_.commitlog_sync;
   options.sync_period = options_.commitlog_sync_period;
-  if (!options_.commitlog_archive_directory.empty()) {
-    options.archive_directory =
-        base::StrCat(options_.commitlog_archive_directory, "/", layout_.number, "-", shard_);
-  }
   options.shipping = deps_.shipping;
   if (deps_.shipping != nullptr) {
     options.spool_directory =

@@ -22,7 +22,6 @@ class Event {
   void Set();
   void Reset() { set_ = false; }
   bool is_set() const { return set_; }
-  bool has_waiters() const { return first_ != nullptr; }
   // Resumes whoever waits now (with true) and leaves the event as it is: a condition variable's
   // signal.
   void Pulse();

@@ -51,9 +51,4 @@ void Mailbox::Awake() {
   asleep_ = false;
 }
 
-size_t Mailbox::depth() const {
-  std::lock_guard lock(mutex_);
-  return mail_.size();
-}
-
 }  // namespace tholos::base

@@ -39,10 +39,9 @@ class Mailbox {
   // False if something is there. Afterwards the next Put reports that the consumer must be woken.
   [[nodiscard]] bool TryFallAsleep();
   void Awake();
-  size_t depth() const;
 
  private:
-  mutable std::mutex mutex_;
+  std::mutex mutex_;
   std::vector<Work> mail_;
   bool asleep_ = false;
   // Spares a busy consumer the lock. Set after the mail is there, so a late reading costs one turn.

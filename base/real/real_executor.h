@@ -42,7 +42,6 @@ class RealExecutor final : public Executor {
   Loop& background() override;
   int current_shard() const override;
 
-  int background_count() const { return static_cast<int>(background_.size()); }
   BlockingPool& blocking() { return *blocking_; }
   std::shared_ptr<BlockingPool> shared_blocking() { return blocking_; }
 

@@ -81,8 +81,6 @@ class RealLoop final : public Loop {
   int shard() const { return shard_; }
   // The CPU clock of the loop's own thread. On the loop.
   clockid_t cpu_clock() const { return cpu_clock_; }
-  // How much was posted and not yet taken. From any thread.
-  size_t mailbox_depth() const { return mailbox_.depth(); }
 
   // The pieces that have kept the loop busy for several milliseconds of CPU time.
   struct Stalls {

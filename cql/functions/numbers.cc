@@ -14,10 +14,6 @@ namespace tholos::cql {
 
 using data::TypeId;
 
-bool IsNumeric(TypeId type) {
-  return std::ranges::find(kNumericTypes, type) != std::end(kNumericTypes);
-}
-
 Number DecodeNumber(TypeId type, std::string_view bytes) {
   switch (type) {
     case TypeId::kTinyint:

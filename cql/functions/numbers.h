@@ -23,8 +23,6 @@ inline constexpr data::TypeId kNumericTypes[] = {
     data::TypeId::kBigint,  data::TypeId::kFloat,    data::TypeId::kDouble,
     data::TypeId::kDecimal, data::TypeId::kVarint,   data::TypeId::kCounter};
 
-bool IsNumeric(data::TypeId type);
-
 // `bytes` are a value of the type; empty ones are zero.
 Number DecodeNumber(data::TypeId type, std::string_view bytes);
 // Requires the type's alternative. kInvalidArgument for an integer that the type cannot hold.

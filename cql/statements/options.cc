@@ -42,19 +42,6 @@ absl::Status TakeId(const Option& option, data::TableSchema* table) {
 
 }  // namespace
 
-absl::StatusOr<int64_t> IntegerOption(const Option& option, int64_t min, int64_t max) {
-  const Literal* literal = LiteralOf(option);
-  int64_t value = 0;
-  const bool may_be = literal != nullptr && (literal->kind == Literal::Kind::kInteger ||
-                                             literal->kind == Literal::Kind::kString);
-  if (may_be) {
-    const char* end = literal->text.data() + literal->text.size();
-    const auto parsed = std::from_chars(literal->text.data(), end, value);
-    if (parsed.ec == std::errc() && parsed.ptr == end && value >= min && value <= max) return value;
-  }
-  return Expected(option, base::StrCat("an integer from ", min, " to ", max));
-}
-
 absl::StatusOr<bool> BooleanOption(const Option& option) {
   const Literal* literal = LiteralOf(option);
   const std::string word = literal == nullptr ? "" : absl::AsciiStrToLower(literal->text);

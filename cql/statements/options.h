@@ -14,7 +14,6 @@
 
 namespace tholos::cql {
 
-absl::StatusOr<int64_t> IntegerOption(const Option& option, int64_t min, int64_t max);
 absl::StatusOr<bool> BooleanOption(const Option& option);
 absl::StatusOr<std::string> StringOption(const Option& option);
 // {'class': 'SimpleStrategy', 'replication_factor': 3}: values as their text.

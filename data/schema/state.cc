@@ -43,11 +43,6 @@ std::shared_ptr<const TableSchema> Resolved(const std::shared_ptr<const TableSch
 
 }  // namespace
 
-bool Schema::State::IsVisible(std::string_view keyspace) const {
-  const auto it = keyspaces.find(keyspace);
-  return it != keyspaces.end() && it->second.keyspace.has_value();
-}
-
 Schema::State Schema::State::Draft() const {
   State draft;
   draft.keyspaces = keyspaces;

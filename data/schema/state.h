@@ -58,7 +58,6 @@ struct Schema::State {
   void Finish();
   void DeriveViews();
 
-  bool IsVisible(std::string_view keyspace) const;
   std::string Encode() const;  // after Finish
   static absl::StatusOr<State> Decode(std::string_view bytes);
   void TakeKeyspaces(base::Reader* in);

@@ -75,8 +75,6 @@ Task<absl::StatusOr<Sentences>> FindRemains(const PurgeContext& context, const P
         "Traces keep statements and their values for 1d. A purge after that removes them.");
   if (context.options.backup.stores != nullptr) AddOfBackups(context, &remains);
   remains.emplace_back("The node's log and the console's history can name partition keys.");
-  if (!context.options.commitlog_archive_directory.empty())
-    remains.emplace_back("The segments in commitlog_archive stay until you remove them.");
   if (context.options.audit != nullptr)
     remains.emplace_back("The audit log keeps statements until its files rotate.");
   co_return remains;

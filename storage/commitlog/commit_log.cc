@@ -24,7 +24,6 @@ constexpr absl::Duration kQuickSync = absl::Milliseconds(1);
 
 SegmentPoolOptions PoolOptions(const CommitLogOptions& options) {
   return {.directory = options.directory,
-          .archive_directory = options.archive_directory,
           .shipping = options.shipping,
           .spool_directory = options.spool_directory,
           .shard = options.shard,

@@ -56,8 +56,7 @@
 namespace tholos::storage {
 
 struct CommitLogOptions {
-  std::string directory;          // of this shard alone
-  std::string archive_directory;  // of this shard alone; empty: closed segments are not kept
+  std::string directory;                  // of this shard alone
   const LogShipping* shipping = nullptr;  // may be null
   std::string spool_directory;            // of this shard alone
   uint32_t shard = 0;

@@ -512,7 +512,7 @@ TEST(CommitLogPeriodic, AFailedSyncPoisonsTheLog) {
   });
 }
 
-// Recycling and archive --------------------------------------------------------------------------
+// Recycling --------------------------------------------------------------------------------------
 
 // Lives that discard as they go, so that segments are recycled, with the power cut anywhere: what
 // was acknowledged after the last discard is there, and leftovers of earlier lives are not.
@@ -560,34 +560,6 @@ TEST(CommitLogRecycling, LeftoversAreNeverTakenForRecords) {
                     .value();
   }
   EXPECT_GT(recycled, 30u);
-}
-
-TEST(CommitLogArchive, KeepsEverySegmentThatIsFull) {
-  Harness h;
-  h.options.archive_directory = "/archive/0";
-  std::vector<std::string> acknowledged;
-  h.world.Run([&]() -> Task<void> {
-    Collected sink;
-    auto log = co_await h.Open(&sink);
-    for (int i = 0; i < 10; ++i) {
-      co_await Write(log->get(), i, 60, &acknowledged);
-      co_await (*log)->Discard((*log)->next_position());
-    }
-    EXPECT_EQ(acknowledged.size(), 600u);
-    co_await (*log)->Stop();
-  });
-  // The archive is a log: what is in it and the rest is everything, in order.
-  auto rest = h.Replayed();
-  ASSERT_TRUE(rest.ok()) << rest.status();
-  Collected archived;
-  h.world.Run([&]() -> Task<void> {
-    auto log = co_await RecoverLog(h.world.files(), h.world.log(), "/archive/0", 0, archived);
-    EXPECT_TRUE(log.ok()) << log.status();
-  });
-  std::set<std::string> all = archived.Set();
-  EXPECT_GT(all.size(), 400u);
-  for (const std::string& record : rest->records) all.insert(record);
-  EXPECT_EQ(all, SetOf(acknowledged));
 }
 
 // Each operation in turn fails.

@@ -24,13 +24,7 @@ SegmentPool::SegmentPool(SegmentPoolOptions options, base::FileSystem& fs, base:
                                     LabelsOf(options_.shard))),
       recycled_total_(metrics.AddCounter("tholos_commitlog_recycled_total",
                                          "Segments made of files that were in use before",
-                                         LabelsOf(options_.shard))),
-      archived_total_(metrics.AddCounter("tholos_commitlog_archived_total",
-                                         "Segments linked or copied into the archive",
-                                         LabelsOf(options_.shard))),
-      archive_failures_(metrics.AddCounter("tholos_commitlog_archive_failures_total",
-                                           "Segments that could not be archived",
-                                           LabelsOf(options_.shard))) {}
+                                         LabelsOf(options_.shard))) {}
 
 std::string SegmentPool::PathOf(uint64_t segment) const {
   return base::StrCat(options_.directory, "/", SegmentFileName(segment));
@@ -48,15 +42,11 @@ base::Task<void> SegmentPool::Adopt(std::map<uint64_t, uint64_t> sealed,
   for (const auto& [id, size] : sealed) {
     AddBytes(static_cast<int64_t>(size));
     AddUsed(static_cast<int64_t>(size));
-    sealed_[id] = {.size = size};
+    sealed_[id] = size;
   }
   for (const auto& [id, size] : unused) {
     AddBytes(static_cast<int64_t>(size));
     recycled_[id] = size;
-  }
-  // A crash may have come between the seal and the link.
-  if (archives()) {
-    for (const auto& [id, size] : sealed) co_await Archive(id);
   }
   // What is not of this size is not worth keeping.
   co_await RemoveBeyond(0);
@@ -164,17 +154,16 @@ base::Task<void> SegmentPool::Seal(Segment segment) {
   auto lock = co_await directory_.Acquire(1);
   // Everything in it is synced: closing has nothing to lose.
   (void)co_await segment.file->Close();
-  sealed_[segment.id] = {.size = segment.size};
-  if (archives()) co_await Archive(segment.id);
+  sealed_[segment.id] = segment.size;
 }
 
 base::Task<void> SegmentPool::Discard(uint64_t segment) {
   auto lock = co_await directory_.Acquire(1);
   bool spooled = false;
   while (!sealed_.empty() && sealed_.begin()->first < segment) {
-    const auto [id, sealed] = *sealed_.begin();
+    const auto [id, size] = *sealed_.begin();
     if (options_.shipping != nullptr && options_.shipping->Needs(options_.shard, id)) {
-      const absl::Status linked = co_await LinkOrCopy(id, options_.spool_directory);
+      const absl::Status linked = co_await Spool(id);
       if (!linked.ok() && std::exchange(unspooled_, id) != id) {
         log_.Error("storage", base::StrCat("commit log: ", PathOf(id),
                                            " stays until it is shipped or spooled: ",
@@ -183,16 +172,15 @@ base::Task<void> SegmentPool::Discard(uint64_t segment) {
       if (!linked.ok()) break;
       spooled = true;
     }
-    if (archives() && !sealed.archived) co_await Archive(id);
     sealed_.erase(id);
-    AddUsed(-static_cast<int64_t>(sealed.size));
-    recycled_[id] = sealed.size;
+    AddUsed(-static_cast<int64_t>(size));
+    recycled_[id] = size;
   }
-  // The archive or the spool may have the same blocks.
+  // The spool may have the same blocks.
   const size_t kept = size_ < options_.segment_bytes ? std::min<size_t>(1, options_.recycled_max)
                                                      : options_.recycled_max;
   const bool has_retired = !recycled_.empty() && recycled_.begin()->first <= last_retired_;
-  co_await RemoveBeyond(archives() || spooled || has_retired ? 0 : kept);
+  co_await RemoveBeyond(spooled || has_retired ? 0 : kept);
   co_await RemoveOversized();
 }
 
@@ -221,19 +209,8 @@ base::Task<void> SegmentPool::RemoveBeyond(size_t keep) {
   }
 }
 
-base::Task<void> SegmentPool::Archive(uint64_t id) {
-  absl::Status archived = co_await LinkOrCopy(id, options_.archive_directory);
-  if (archived.ok()) {
-    sealed_[id].archived = true;
-    archived_total_.Add();
-    co_return;
-  }
-  archive_failures_.Add();
-  log_.Error("storage", base::StrCat("commit log: ", PathOf(id),
-                                     " was not archived: ", base::ToStd(archived.message())));
-}
-
-base::Task<absl::Status> SegmentPool::LinkOrCopy(uint64_t id, std::string directory) {
+base::Task<absl::Status> SegmentPool::Spool(uint64_t id) {
+  const std::string& directory = options_.spool_directory;
   const std::string from = PathOf(id);
   const std::string to = base::StrCat(directory, "/", SegmentFileName(id));
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(fs_, directory));

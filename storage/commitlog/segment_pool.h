@@ -1,9 +1,9 @@
 // The segment files of one shard's commit log: made ready before they are needed, sealed when full,
-// archived, and recycled when nobody needs their records.
+// and recycled when nobody needs their records.
 //
 //   prepare --> spare --Next()--> active --Seal()--> sealed --Discard()--> recycled --> spare
-//      ^                                   |                                   |
-//      new file                            archive/<shard>/<id>.log            removed (too many)
+//      ^                                                                       |
+//      new file                                                                removed (too many)
 //
 // - One spare is prepared ahead of need, so a full disk is met before anything was accepted.
 // - A recycled file keeps its blocks: writing over them changes no metadata, so its syncs are
@@ -12,9 +12,6 @@
 //   verify (segment_format.h).
 // - Segments go oldest first, each removal durable before the next: what a crash leaves is a chain
 //   without a gap.
-// - With an archive, a sealed segment is linked there (copied where no link is possible), and no
-//   file is recycled: the archive has the same blocks. A segment that cannot be archived is tried
-//   once more when it is discarded; then it goes, with an error in the log and a counter.
 // - A segment that is still to be shipped (shipping.h) is linked into the spool instead of being
 //   recycled. It stays in the log as long as that fails.
 //
@@ -42,7 +39,6 @@ namespace tholos::storage {
 
 struct SegmentPoolOptions {
   std::string directory;                  // of this shard alone
-  std::string archive_directory;          // of this shard alone; empty: no archive
   const LogShipping* shipping = nullptr;  // may be null
   std::string spool_directory;            // of this shard alone
   uint32_t shard = 0;
@@ -109,12 +105,6 @@ class SegmentPool {
   uint64_t oldest_sealed() const { return sealed_.empty() ? 0 : sealed_.begin()->first; }
 
  private:
-  struct Sealed {
-    uint64_t size = 0;
-    bool archived = false;
-  };
-
-  bool archives() const { return !options_.archive_directory.empty(); }
   base::Task<absl::StatusOr<Segment>> Make(uint64_t id);
   base::Task<absl::StatusOr<std::unique_ptr<base::File>>> OpenFileFor(uint64_t id);
   base::Task<absl::StatusOr<std::unique_ptr<base::File>>> OpenRecycled(uint64_t id);
@@ -124,8 +114,7 @@ class SegmentPool {
   base::Task<absl::Status> RemoveDurably(uint64_t id, uint64_t size);
   base::Task<void> RemoveBeyond(size_t keep);
   base::Task<void> RemoveOversized();
-  base::Task<void> Archive(uint64_t id);
-  base::Task<absl::Status> LinkOrCopy(uint64_t id, std::string directory);
+  base::Task<absl::Status> Spool(uint64_t id);
   void AddBytes(int64_t delta);
   void AddUsed(int64_t delta) { used_bytes_ += static_cast<uint64_t>(delta); }
 
@@ -134,11 +123,9 @@ class SegmentPool {
   base::Log& log_;
   base::Gauge& bytes_gauge_;
   base::Counter& recycled_total_;
-  base::Counter& archived_total_;
-  base::Counter& archive_failures_;
 
   std::optional<Segment> spare_;
-  std::map<uint64_t, Sealed> sealed_;
+  std::map<uint64_t, uint64_t> sealed_;     // id -> size
   std::map<uint64_t, uint64_t> recycled_;   // id -> size
   uint64_t size_ = options_.segment_bytes;  // of the spare, or of the one that is being made
   uint64_t last_id_ = 0;
