@@ -154,15 +154,21 @@ Task<absl::Status> Admin::Repair(std::string table) {
   request.set_incremental(world_.Chance(0.8));
   const int n = world_.AnyNode();
   // A step whose message is lost waits for an hour. A real connection would break instead.
-  const Micros limit = world_.now() + (30 * kSecond);
+  // Only a stall counts: between datacenters, each set of replicas takes half a second for the table and for each view.
+  Micros progressed = world_.now();
+  double share_done = 0;
   do {
     v1::RepairRangeResponse response;
     THOLOS_CO_RETURN_IF_ERROR(co_await Run(n, "RepairRange", [&](node::Node& node) {
       return node::RunRepairRange(node, NodeClock(), request, response);
     }));
     request.set_cursor(response.cursor());
-    if (world_.now() > limit && !request.cursor().empty())
-      co_return absl::DeadlineExceededError("the repair does not end");
+    if (response.share_done() > share_done) {
+      share_done = response.share_done();
+      progressed = world_.now();
+    }
+    if (world_.now() > progressed + (30 * kSecond) && !request.cursor().empty())
+      co_return absl::DeadlineExceededError("the repair makes no progress");
   } while (!request.cursor().empty());
   co_return absl::OkStatus();
 }
