@@ -404,10 +404,6 @@ TEST(CommitLog, TheTestAboveFindsAMissingSync) { EXPECT_GT(LostOver(20, true), 0
 
 // Mode periodic ---------------------------------------------------------------------------------
 
-std::set<std::string> SetOf(const std::vector<std::string>& records) {
-  return {records.begin(), records.end()};
-}
-
 TEST(CommitLogPeriodic, SyncsByTimeAndBySize) {
   Harness h;
   h.options.sync = CommitLogSync::kPeriodic;
