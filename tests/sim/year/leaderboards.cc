@@ -58,7 +58,9 @@ Task<void> Leaderboards::ReadBoard(int node, int game) {
       node, LevelOfGame(game),
       base::StrCat("SELECT c, v FROM y.board WHERE p = ", game, descends ? " ORDER BY v DESC" : "",
                    " LIMIT ", world_.Chance(0.5) ? kPlayers : 100));
+  const bool was_dropped = MissesDropOfView(world_, node, "board");
   const Answer answer = co_await world_.Send(request);
+  if (was_dropped && MissesDropOfView(world_, node, "board")) co_return;
   // A slow read can end its page early, and rows can move between pages.
   if (!answer.status.ok() || answer.pages > 1) co_return;
   ++world_.report().reads;

@@ -22,6 +22,9 @@ std::string DefinitionOf(const std::string& table);
 std::string TableOptions(const World& world);
 // Drops `cells` or its restored `copy`, and their views.
 Task<void> DropWithViews(World& world, std::string table);
+// Node n has a view that the cluster has dropped. If that holds before and after a read, the read may lack the writes of other
+// nodes, which no longer write entries.
+bool MissesDropOfView(World& world, int n, const std::string& name);
 // The bytes of a bigint.
 int64_t NumberOf(std::string_view bytes);
 

@@ -35,6 +35,13 @@ Task<void> DropWithViews(World& world, std::string table) {
   co_await world.Insist("a DROP with views", [&] { return TryDropWithViews(world, table); });
 }
 
+bool MissesDropOfView(World& world, int n, const std::string& name) {
+  if (!world.cluster().serving(n)) return false;
+  const data::ViewPtr own = world.cluster().node(n)->cluster()->schema().FindView(kKeyspace, name);
+  const data::ViewPtr newest = world.Metadata()->schema->FindView(kKeyspace, name);
+  return own != nullptr && (newest == nullptr || newest->entries->id != own->entries->id);
+}
+
 Task<void> Tables::UseViews() {
   const bool by_row = world_.Chance(0.5);
   if (world_.Chance(0.1)) {
@@ -58,9 +65,11 @@ Task<void> Tables::ReadViewByRow(int64_t row) {
       world_.NewRequest(world_.AnyNode(), Level::kQuorum,
                         base::StrCat("SELECT p, c, v, m, e, l FROM y.by_row WHERE c = ", row));
   const bool was_built = IsBuiltFromAllReplicas(world_, "by_row");
+  const bool was_dropped = MissesDropOfView(world_, request->node, "by_row");
   const Answer answer =
       co_await world_.Send(request, {.page_size = world_.Chance(0.2) ? 2U : 100U});
-  if (!answer.status.ok()) co_return;
+  if (!answer.status.ok() || (was_dropped && MissesDropOfView(world_, request->node, "by_row")))
+    co_return;
   ++world_.report().reads;
   Partitions found = CellsOf(answer);
   for (int64_t p = 0; p < kCellPartitions; ++p)
@@ -76,7 +85,9 @@ Task<std::string> Tables::ReadViewByValue(int64_t partition, int64_t row) {
                         base::StrCat("SELECT p, c, v FROM y.by_value WHERE p = ", partition,
                                      " AND c = ", row, " AND v >= ", from));
   const bool was_built = IsBuiltFromAllReplicas(world_, "by_value");
+  const bool was_dropped = MissesDropOfView(world_, request->node, "by_value");
   const Answer answer = co_await world_.Send(request);
+  if (was_dropped && MissesDropOfView(world_, request->node, "by_value")) co_return "";
   if (!answer.status.ok() || answer.pages > 1 || (!was_built && answer.rows.empty())) co_return "";
   ++world_.report().reads;
   if (answer.rows.size() > 1) co_return "a row is repeated: " + request->ToString();
