@@ -136,7 +136,7 @@ tholos_test(defaults_sim_test SOURCES sim/scenarios/backup_cut_test.cc sim/scena
   LIBS tholos_backup_seeded tholos_cql_seeded tholos_replica_seeded tholos_year_sim)
 tholos_test(privacy_sim_test SOURCES sim/scenarios/encryption_test.cc sim/scenarios/purge_test.cc LIBS tholos_node_seeded tholos_year_sim)
 
-target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/early_expiry_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
+target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/early_expiry_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/repair_status_test.cc sim/scenarios/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)
 
 # Real tholosd processes, for tests.

@@ -639,28 +639,6 @@ TEST(Healing, ARowThatAReplicaCannotStoreIsNamed) {
   EXPECT_THAT(story.Repair(0).status().message(), HasSubstr("partition (77)"));
 }
 
-TEST(Healing, AFailedPassIsNoProblemOnceItsTokensHaveMovedAway) {
-  HealingStory story(30, 4, 3);
-  ASSERT_TRUE(story.Create());
-  story.Insert(1, 1, kAll);
-  story.Block({rpc::kRepairVerb});
-  story.simulation().RunFor(absl::Minutes(10));
-  ASSERT_THAT(story.Status(0).problem, HasSubstr("no answer in time"));
-  story.Block({});
-  ASSERT_TRUE(story.Execute(
-      "ALTER KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}"));
-  const auto is_changing = [&story](int n) {
-    return story.cluster().node(n)->metadata().metadata()->ring_change.has_value();
-  };
-  ASSERT_TRUE(
-      story.Await([&] { return std::ranges::none_of(story.cluster().InUse(), is_changing); },
-                  absl::Minutes(2), "the end of the ring change"));
-  // The calls that were blocked have timed out by then.
-  story.simulation().RunFor(absl::Seconds(21));
-  while (absl::IsAborted(story.Repair(0).status())) story.simulation().RunFor(absl::Seconds(1));
-  for (const int n : story.cluster().InUse()) EXPECT_EQ(story.Status(n).problem, "") << n;
-}
-
 TEST(Healing, TimestampsReturnToTheClockOnRequest) {
   HealingStory story(3, 1, 1);
   ASSERT_TRUE(story.Create());
