@@ -233,7 +233,16 @@ Task<absl::StatusOr<std::vector<LocalSnapshot>>> Snapshots::List(
       if (snapshot.ok()) snapshots.push_back(*std::move(snapshot));
     }
   }
-  co_return snapshots;
+  // A DROP may have moved snapshots meanwhile, into a directory that the first listing lacks.
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const auto later, co_await context_.fs.List(storage::TablesDirectory(context_.directory)));
+  const auto is_new = [&tables](const base::DirectoryEntry& entry) {
+    return storage::IsKeptSnapshotsName(entry.name) &&
+           std::ranges::count(tables, entry.name, &base::DirectoryEntry::name) == 0;
+  };
+  if (std::ranges::none_of(later, is_new)) co_return snapshots;
+  if (unreadable != nullptr) unreadable->clear();
+  co_return co_await List(unreadable);
 }
 
 Task<absl::Status> Snapshots::Remove(LocalSnapshot snapshot) {

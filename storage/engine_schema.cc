@@ -83,6 +83,8 @@ Task<absl::Status> ShardedEngine::RemoveDropped(FilesPtr files) {
 Task<absl::Status> ShardedEngine::RemoveDirectory(std::string name) {
   const std::string tables = TablesDirectory(options_.directory);
   const std::string to = base::StrCat(tables, "/", DroppedDirectoryName(name));
+  // A restore may be reading a snapshot, and looks for it only in its first and its last place.
+  THOLOS_CO_RETURN_IF_ERROR(co_await KeepSnapshots(name));
   absl::Status renamed = co_await deps_.fs.Rename(base::StrCat(tables, "/", name), to);
   if (!absl::IsNotFound(renamed)) {
     THOLOS_CO_RETURN_IF_ERROR(renamed);

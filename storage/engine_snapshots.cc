@@ -68,7 +68,7 @@ Task<void> ShardEngine::EndWrites(data::TableId id) {
 }
 
 // Snapshots leave a dropped table's directory in one rename, which also works on a full disk.
-Task<absl::Status> ShardedEngine::RemoveDroppedDirectory(std::string name) {
+Task<absl::Status> ShardedEngine::KeepSnapshots(std::string name) {
   const std::string tables = TablesDirectory(options_.directory);
   const std::string path = base::StrCat(tables, "/", name);
   const auto snapshots = co_await deps_.fs.List(path + "/snapshots");
@@ -80,7 +80,14 @@ Task<absl::Status> ShardedEngine::RemoveDroppedDirectory(std::string name) {
     THOLOS_CO_RETURN_IF_ERROR(co_await deps_.fs.SyncDirectory(tables));
     THOLOS_CO_RETURN_IF_ERROR(co_await deps_.fs.SyncDirectory(path));
   }
-  co_return co_await RemoveTree(deps_.fs, path);
+  co_return absl::OkStatus();
+}
+
+// A crash of release 0.6 can have left the snapshots in this directory.
+Task<absl::Status> ShardedEngine::RemoveDroppedDirectory(std::string name) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await KeepSnapshots(name));
+  co_return co_await RemoveTree(deps_.fs,
+                                base::StrCat(TablesDirectory(options_.directory), "/", name));
 }
 
 }  // namespace tholos::storage

@@ -166,6 +166,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::Status> CloseTruncated(const data::Schema& next);
   base::Task<absl::Status> RemoveDropped(FilesPtr files);
   base::Task<absl::Status> RemoveDirectory(std::string name);
+  base::Task<absl::Status> KeepSnapshots(std::string name);
   base::Task<absl::Status> RemoveDroppedDirectory(std::string name);
   std::function<std::string()> BeginNote(const data::TableId& id, bool automatic);
   base::Task<absl::Status> SnapshotOfCut(data::TableId table, std::string name,
