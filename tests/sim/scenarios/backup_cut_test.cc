@@ -104,7 +104,11 @@ TEST(BackupCut, HasWholeTransactionsAndBatches) {
   for (const bool transactions : {false, true}) {
     for (const uint64_t seed : {2, 3})
       EXPECT_EQ(TornBackups(seed, {}, transactions), 0) << seed << transactions;
-    EXPECT_GT(TornBackups(2, {"backup_is_no_cut"}, transactions), 0) << transactions;
+    // Whether a transfer is half done at a snapshot depends on the schedule.
+    bool torn = false;
+    for (uint64_t seed = 2; seed <= 20 && !torn; seed += 2)
+      torn = TornBackups(seed, {"backup_is_no_cut"}, transactions) > 0;
+    EXPECT_TRUE(torn) << transactions;
   }
 }
 
