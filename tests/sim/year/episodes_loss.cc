@@ -5,6 +5,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/system_schema.h"
+#include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair.h"
 #include "tests/sim/year/disks.h"
@@ -177,7 +178,8 @@ Task<void> Year::CheckReplicasBecomeEqual() {
   co_await world_.PauseClients();
   // A hint that arrives after the pass would be a new write. So would a fold of counter shards, which
   // begins with a read of all replicas, and the replay of a batch, which reaches its own node without a message.
-  const Links::Handle hints = world_.links().Add({.verbs = {rpc::Verb::kHint}});
+  const Links::Handle hints =
+      world_.links().Add({.verbs = {rpc::Verb::kHint, rpc::kRelayHintsVerb}});
   for (const int n : world_.Serving()) {
     co_await world_.Insist("the replay of all logged batches", [this, n] {
       return world_.Call(n, std::bind_front(CheckBatchlogIsEmpty, world_.now() / kSecond));
