@@ -136,7 +136,7 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
                           .catch_up = owner.deps_.catch_up,
                           .planned_again = context.metrics.planned_again},
               .slow = {owner.deps_.log, {}},
-              .writes = {hints, owner.forwarder_},
+              .writes = {hints, owner.forwarder_, writer},
               .time = {.clock = owner.deps_.clock,
                        .skew = owner.deps_.skew,
                        .source = owner.deps_.timestamps,

@@ -63,9 +63,12 @@ struct ReadState {
   base::Semaphore repairs{kRepairBytesMax};
 };
 
+class Writer;
+
 struct WriteState {
   HintStore& hints;
   Forwarder& forwarder;
+  Writer& writer;
 };
 
 // Slow requests are logged with at most one line a second.

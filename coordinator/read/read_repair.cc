@@ -9,6 +9,8 @@
 #include "base/strings.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/read/split_update.h"
+#include "coordinator/views/build_progress.h"
+#include "coordinator/write/write.h"
 #include "replica/backdated.h"
 #include "replica/expiry_faults.h"
 #include "replica/write.h"
@@ -141,9 +143,28 @@ class Repairing {
     if (shard_.options.faults.Has("repairs_never_expire")) replica::ForgetTtls(&mutation.update);
     auto write = std::make_shared<const replica::Write>(replica::Write::Again(mutation));
     mutation = {};
+    if (MayLackEntries())
+      THOLOS_CO_RETURN_IF_ERROR(co_await shard_.writes.writer.WriteEntriesFor(
+          write, {.consistency = QuorumOfRead(), .deadline = repair_.deadline}));
     co_return co_await shard_.replicas.Apply(
         replica, rpc::Verb::kRepairWrite, std::move(write),
         {.deadline = repair_.deadline, .epoch = repair_.epoch, .trace = repair_.trace});
+  }
+
+  // A value that is older than a view has no entry until the build has scanned a replica that has it.
+  bool MayLackEntries() const {
+    const auto views = shard_.cluster.state.Get()->schema().ViewsOf(repair_.table);
+    return std::ranges::any_of(views,
+                               [](const data::ViewPtr& view) { return IsBuilding(*view); }) &&
+           !shard_.options.faults.Has("repairs_lack_entries");
+  }
+
+  ConsistencyLevel QuorumOfRead() const {
+    using enum ConsistencyLevel;
+    const ConsistencyLevel level = repair_.level;
+    return level == kLocalQuorum || level == kLocalSerial || level == kAllInDatacenter
+               ? kLocalQuorum
+               : kQuorum;
   }
 
   int64_t Bytes() const {

@@ -6,6 +6,8 @@
 #include "base/checksum.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/requests.h"
+#include "coordinator/views/build_progress.h"
 #include "coordinator/views/witness_proof.h"
 
 namespace tholos::coordinator {
@@ -59,12 +61,30 @@ size_t EntryCleaner::EntriesAtOnce(const data::View& view) const {
   return kProvedAtOnce * (one_column ? 64 : 8);
 }
 
+// A later value may be older than the view, and come from a replica that the build has not scanned yet.
+base::Task<absl::Status> EntryCleaner::Enter(const data::View& view,
+                                             std::vector<data::Partition> rows) {
+  std::vector<data::Mutation> entries;
+  for (const data::Partition& row : rows)
+    THOLOS_CO_RETURN_IF_ERROR(
+        AddEntries(view, row, {PresentTime(shard_.time) / 1'000'000}, &entries));
+  co_return co_await writer_.WriteEntries(std::move(entries),
+                                          {.consistency = ConsistencyLevel::kEachQuorum,
+                                           .deadline = shard_.clock.Now() + kCleanTimeout,
+                                           .background = true});
+}
+
 base::Task<absl::Status> EntryCleaner::FindDeletions(const data::View& view,
                                                      std::span<ViewPointer> pointers,
                                                      PointerBatch* orphans,
                                                      std::vector<data::Mutation>* deletions) {
+  const bool may_lack_entries = IsBuilding(view) && view.by_column.has_value() &&
+                                !shard_.options.faults.Has("only_entry_cleaned");
+  std::vector<data::Partition> superseding;
   const auto states =
-      co_await ProveWitnesses(shard_, view, pointers, ProofBy::kQuorums, PastSeconds());
+      co_await ProveWitnesses(shard_, view, pointers, ProofBy::kQuorums, PastSeconds(),
+                              may_lack_entries ? &superseding : nullptr);
+  THOLOS_CO_RETURN_IF_ERROR(co_await Enter(view, std::move(superseding)));
   const int64_t now_seconds = NowSeconds();
   std::vector<data::Mutation> successors;
   for (size_t i = 0; i < pointers.size(); ++i) {

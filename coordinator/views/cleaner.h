@@ -53,6 +53,7 @@ class EntryCleaner {
   };
 
   base::Task<void> CleanOffered();
+  base::Task<absl::Status> Enter(const data::View& view, std::vector<data::Partition> rows);
   base::Task<absl::Status> FindDeletions(const data::View& view, std::span<ViewPointer> pointers,
                                          PointerBatch* orphans,
                                          std::vector<data::Mutation>* deletions);

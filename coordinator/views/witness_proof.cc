@@ -17,12 +17,13 @@ constexpr absl::Duration kProofTimeout = absl::Seconds(5);
 class WitnessProof {
  public:
   WitnessProof(ShardContext& shard, const data::View& view, std::span<const ViewPointer> pointers,
-               ProofBy by, int64_t now_seconds)
+               ProofBy by, int64_t now_seconds, std::vector<data::Partition>* superseding)
       : shard_(shard),
         view_(view),
         pointers_(pointers),
         by_(by),
         now_seconds_(now_seconds),
+        superseding_(superseding),
         rows_(pointers.size()) {}
 
   base::Task<std::vector<WitnessStates>> Run() {
@@ -115,6 +116,9 @@ class WitnessProof {
       WitnessStates& states = rows_[rows[i]].verdicts[node];
       for (const data::Cell& witness : pointer.entry.cells)
         states.push_back(JudgeWitness(view_, pointer, witness, found, now_seconds_));
+      if (superseding_ != nullptr && std::ranges::contains(states, WitnessState::kSuperseded) &&
+          !std::ranges::contains(*superseding_, found))
+        superseding_->push_back(found);
     }
   }
 
@@ -155,6 +159,7 @@ class WitnessProof {
   const std::span<const ViewPointer> pointers_;
   const ProofBy by_;
   const int64_t now_seconds_;
+  std::vector<data::Partition>* const superseding_;
   const ring::ClusterState::Ptr state_ = shard_.cluster.state.Get();
   const base::Deadline deadline_ = shard_.clock.Now() + kProofTimeout;
   std::vector<RowProof> rows_;
@@ -164,10 +169,11 @@ class WitnessProof {
 
 base::Task<std::vector<WitnessStates>> ProveWitnesses(ShardContext& shard, const data::View& view,
                                                       std::span<const ViewPointer> pointers,
-                                                      ProofBy by, int64_t now_seconds) {
+                                                      ProofBy by, int64_t now_seconds,
+                                                      std::vector<data::Partition>* superseding) {
   THOLOS_CHECK(pointers.size() <= kProvedAtOnce);
   co_await base::YieldIfDue();
-  WitnessProof proof(shard, view, pointers, by, now_seconds);
+  WitnessProof proof(shard, view, pointers, by, now_seconds, superseding);
   co_return co_await proof.Run();
 }
 

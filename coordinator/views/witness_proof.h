@@ -19,9 +19,9 @@ enum class ProofBy : uint8_t {
 // Has a state for each cell of an entry. What could not be proved is kNeeded.
 using WitnessStates = std::vector<WitnessState>;
 
-// The view and the pointers, at most kProvedAtOnce, outlive the task.
-base::Task<std::vector<WitnessStates>> ProveWitnesses(ShardContext& shard, const data::View& view,
-                                                      std::span<const ViewPointer> pointers,
-                                                      ProofBy by, int64_t now_seconds);
+// The view and the pointers, at most kProvedAtOnce, outlive the task. `superseding` gets the rows by which witnesses are superseded.
+base::Task<std::vector<WitnessStates>> ProveWitnesses(
+    ShardContext& shard, const data::View& view, std::span<const ViewPointer> pointers, ProofBy by,
+    int64_t now_seconds, std::vector<data::Partition>* superseding = nullptr);
 
 }  // namespace tholos::coordinator

@@ -150,7 +150,8 @@ bool BuildsFromAQuorum(const char* bug, int lacking) {
   EXPECT_TRUE(story.Boot(lacking));
   story.Kill(2);
   story.Create();
-  return story.Agrees();
+  // A read of the table would repair the rows, and enter them.
+  return story.Numbers(1, "SELECT v FROM t.b", kQuorum).size() == 9 && story.Agrees();
 }
 
 TEST(ViewBuild, FindsEveryAcknowledgedRowWithANodeDown) {
@@ -181,6 +182,42 @@ TEST(ViewBuild, AddsWhatOnlyAReturningReplicaHas) {
               !StillBuilds(story));
     return story.Agrees(1, kAll) && !StillBuilds(story);
   });
+}
+
+// A failed write has changed a row on node 0 alone, which then misses the build. The second scan is stalled, and a read has repaired the row.
+void SpreadValueThatTheBuildMissed(ViewStory& story) {
+  EXPECT_TRUE(story.Run(0, kSetOneRow, kAll).ok());
+  story.DelayWrites({kLost});
+  story.Send(kChangeOneRow);
+  story.Pass(1);
+  story.Kill(0);
+  story.Create();
+  story.cluster().network().SetFilter([](const auto& message) {
+    using enum rpc::Verb;
+    return std::set{kHint, kRepairRead, kRepairDigest}.contains(message.verb)
+               ? kLost
+               : absl::ZeroDuration();
+  });
+  EXPECT_TRUE(story.Boot(0));
+  EXPECT_EQ(story.Numbers(0, "SELECT v FROM t.a WHERE k = 1"), std::vector<uint64_t>{2});
+  EXPECT_TRUE(StillBuilds(story));
+}
+
+TEST(ViewBuild, AReadRepairEntersAValueThatTheBuildMissed) {
+  ExpectOnlyBugFails({"repairs_lack_entries"}, 3, [](ViewStory& story) {
+    SpreadValueThatTheBuildMissed(story);
+    return story.Numbers(1, "SELECT v FROM t.b WHERE v = 2", kQuorum).size() == 1;
+  });
+}
+
+// The first bug stands for a pass or a stream, which bring no entries either.
+TEST(ViewBuild, AFormerKeyStaysUntilAValueThatTheBuildMissedHasItsEntry) {
+  for (const bool seeded : {true, false}) {
+    ViewStory story({"repairs_lack_entries", seeded ? "only_entry_cleaned" : ""});
+    SpreadValueThatTheBuildMissed(story);
+    EXPECT_EQ(StaleAgain(story), 0);
+    EXPECT_EQ(story.Agrees(), !seeded);
+  }
 }
 
 TEST(ViewBuild, AndTheSweepReadNoPageFromAnotherDatacenter) {
