@@ -211,10 +211,36 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
 }
 
 void Ledger::ForgetFuture(const data::TableId& table) {
-  const int64_t now = context_.NowSeconds();
-  const int64_t future = now + context_.state.lag_seconds();
-  if (Peek(table).passes.Span({sstable::TokenInterval::All()}).second <= future)
-    context_.state.ReturnToPresent(table, now);
+  if (!IsInFuture(Peek(table).passes.Span({sstable::TokenInterval::All()}).second))
+    context_.state.ReturnToPresent(table, context_.NowSeconds());
+}
+
+void Ledger::NoteCrash(int64_t seconds) {
+  if (const int64_t last = CrashSeconds(); !IsInFuture(last)) seconds = std::max(seconds, last);
+  if (!IsInFuture(node_.crash_seconds)) seconds = std::max(seconds, node_.crash_seconds);
+  int64_t newest_pass = kNever;
+  {
+    const base::MutexLock lock(&mutex_);
+    for (const auto& [table, record] : records_)
+      newest_pass =
+          std::max(newest_pass, record.passes.Span({sstable::TokenInterval::All()}).second);
+  }
+  early_crash_seconds_.reset();
+  if (IsInFuture(newest_pass) && !context_.faults.Has("early_crash_forgotten"))
+    early_crash_seconds_ = std::exchange(seconds, newest_pass);
+  if (seconds != node_.crash_seconds) ChangeNode().crash_seconds = seconds;
+}
+
+int64_t Ledger::CrashSeconds() const {
+  if (!early_crash_seconds_.has_value()) return node_.crash_seconds;
+  return IsInFuture(node_.crash_seconds) ? *early_crash_seconds_
+                                         : std::max(node_.crash_seconds, context_.NowSeconds());
+}
+
+void Ledger::FitCrashToClock() {
+  if (IsInFuture(CrashSeconds()) ||
+      (early_crash_seconds_.has_value() && !IsInFuture(node_.crash_seconds)))
+    NoteCrash(context_.NowSeconds());
 }
 
 int64_t Ledger::HighestProof() const {

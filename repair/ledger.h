@@ -17,6 +17,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -76,9 +77,11 @@ class Ledger final : public storage::ReconciledHorizon {
     return node_;
   }
   // Every range gets a pass that begins after this wall second.
-  void NoteCrash(int64_t seconds) {
-    if (seconds > node_.crash_seconds) ChangeNode().crash_seconds = seconds;
-  }
+  void NoteCrash(int64_t seconds);
+  // Only passes that began after this second, and that do not lie in the future, have followed the last crash.
+  int64_t CrashSeconds() const;
+  // Notes the last crash again if the clock has been set back, or has reached the passes from before it.
+  void FitCrashToClock();
   // The mark is saved with the next change.
   void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;
@@ -101,6 +104,9 @@ class Ledger final : public storage::ReconciledHorizon {
   std::multiset<data::TableId> held;
 
  private:
+  bool IsInFuture(int64_t seconds) const {
+    return seconds > context_.NowSeconds() + context_.state.lag_seconds();
+  }
   std::string Encode(uint32_t version) const;
   void ReleaseHorizons(uint64_t changes);
   // Arrivals from before this second can be forgotten now.
@@ -120,6 +126,8 @@ class Ledger final : public storage::ReconciledHorizon {
   base::MonotonicTime save_due_;
   const TableRecord no_record_ = {};
   NodeRecord node_;
+  // The time of the last crash, if passes lay in the future then. `node_` has the time of the newest of those instead.
+  std::optional<int64_t> early_crash_seconds_;
   bool is_new_ = true;
   bool had_proofs_ = false;  // The file that was loaded had version 3 or later.
   // The times of a table's proofs when a round of passes had last covered all its ranges, or at the node's start.

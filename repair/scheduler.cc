@@ -68,7 +68,7 @@ void Scheduler::LookAgainIn(absl::Duration time) {
 }
 
 TokenSet Scheduler::Unproven(const TableRecord& record, const TokenSet& tokens) const {
-  return record.passes.Outside(tokens, ledger_.node().crash_seconds + 1,
+  return record.passes.Outside(tokens, ledger_.CrashSeconds() + 1,
                                context_.NowSeconds() + context_.state.lag_seconds());
 }
 
@@ -78,7 +78,7 @@ TokenSet Scheduler::Due(const data::TableSchema& table, const TableRecord& recor
   if (TokenSet unproven = Unproven(record, tokens); !unproven.empty()) {
     // The older half goes first, or frequent crashes would starve the end of a large table.
     const int64_t first = record.passes.Span(unproven).first;
-    if (now >= ledger_.node().crash_seconds + kAfterCrashSeconds)
+    if (now >= ledger_.CrashSeconds() + kAfterCrashSeconds)
       return record.passes.UpTo(unproven, first + std::max<int64_t>(0, now - first) / 2);
     LookAgainIn(kTick);
     return {};
@@ -279,10 +279,9 @@ void Scheduler::NoticeChanges() {
       ledger_.NoteCrash(context_.NowSeconds());
   }
   const int64_t now = context_.NowSeconds();
-  if (ledger_.node().crash_seconds > now + context_.state.lag_seconds())
-    ledger_.ChangeNode().crash_seconds = now;
-  changed |= std::exchange(seen_crash_seconds_, ledger_.node().crash_seconds) !=
-             ledger_.node().crash_seconds;
+  ledger_.FitCrashToClock();
+  const int64_t crash = ledger_.CrashSeconds();
+  changed |= std::exchange(seen_crash_seconds_, crash) != crash;
   changed |= std::exchange(was_paused_, participant_.paused) != participant_.paused;
   changed |= jumps_.Observe({context_.clock.Now(), now * 1'000'000}) != absl::ZeroDuration();
   if (!changed) return;

@@ -112,7 +112,7 @@ base::Task<void> Service::Watch() {
 void Service::WatchHints() {
   const bool has_hints = context_->hint_bytes() > 0;
   if (!has_hints && std::exchange(has_old_hints_, false)) ledger_.NoteCrash(context_->NowSeconds());
-  const int64_t crash = ledger_.node().crash_seconds;
+  const int64_t crash = ledger_.CrashSeconds();
   has_old_hints_ |= std::exchange(seen_crash_seconds_, crash) != crash && has_hints;
   if (has_old_hints_) peers_told_ = context_->clock.Now() + kGossipTime;
 }
@@ -121,7 +121,7 @@ void Service::ListenToPeers() {
   std::vector<PeerClock> clocks;
   for (const cluster::RepairNotice& notice : context_->notices()) {
     clocks.push_back({notice.clock_lead_seconds, notice.trusted_seconds});
-    if (notice.crash_seconds != 0 &&
+    if (notice.crash_seconds != 0 && notice.crash_seconds > ledger_.CrashSeconds() &&
         notice.crash_seconds <= context_->NowSeconds() + context_->state.lag_seconds())
       ledger_.NoteCrash(notice.crash_seconds);
   }
@@ -140,7 +140,7 @@ base::Task<void> Service::Close() {
 
 cluster::RepairNotice Service::Notice() const {
   cluster::RepairNotice notice{.restoring = context_->state.has_gaps(),
-                               .crash_seconds = std::max<int64_t>(0, ledger_.node().crash_seconds),
+                               .crash_seconds = std::max<int64_t>(0, ledger_.CrashSeconds()),
                                .clock_lead_seconds = context_->time.LeadSeconds(),
                                .has_hints = context_->hint_bytes() > 0};
   if (notice.clock_lead_seconds != 0) notice.trusted_seconds = context_->NowSeconds();
