@@ -177,10 +177,15 @@ Task<void> Vault::Suffer(cluster::Metadata::Ptr metadata, NodeSet victims, NodeS
       return have.contains(n) && have.at(n).contains(number);
     });
   });
+  // A replica that has got its range since the last passes has no proof yet, so it cannot be the only witness of a deletion.
+  const cluster::Metadata::Ptr passed = metadata_at_ok_ != nullptr ? metadata_at_ok_ : metadata;
+  const ring::ClusterState::Ptr passed_state = passed->State();
   std::erase_if(deleted_, [&](int64_t number) {
-    return std::ranges::none_of(KeepersOf(*metadata, *state, number), [&](int n) {
+    const auto is_witness = [&](int n) {
       return (struck_ & Only(n)) == 0 && have.contains(n) && !have.at(n).contains(number);
-    });
+    };
+    return std::ranges::none_of(KeepersOf(*metadata, *state, number), is_witness) ||
+           std::ranges::none_of(KeepersOf(*passed, *passed_state, number), is_witness);
   });
 }
 
@@ -235,6 +240,7 @@ Task<absl::Status> Vault::CheckIfOk() {
   }
   settled_ = kept_;
   struck_ = 0;
+  metadata_at_ok_ = metadata;
   co_return absl::OkStatus();
 }
 

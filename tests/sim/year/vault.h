@@ -69,7 +69,8 @@ class Vault {
   Rows kept_;     // These are acknowledged and not deleted, and no fault has taken their last copy.
   Rows settled_;  // These were on all replicas at the last check.
   Rows deleted_;  // These were deleted, and a replica without any loss has the deletion.
-  NodeSet struck_ = 0;  // since the last check
+  NodeSet struck_ = 0;                     // since the last check
+  cluster::Metadata::Ptr metadata_at_ok_;  // when all nodes last reported ok
 };
 
 }  // namespace tholos::sim::year
