@@ -160,31 +160,6 @@ Compression CompressionOfName(std::string_view path) {
   return ends_with(".zst") || ends_with(".zstd") ? Compression::kZstd : Compression::kNone;
 }
 
-absl::Status CheckIsText(std::string_view start) {
-  constexpr struct {
-    size_t offset;
-    std::string_view magic;
-    std::string_view what;
-  } kFormats[] = {{0, "\x1F\x8B", "compressed twice; unpack it with gunzip first"},
-                  {4, "1AY&SY", "compressed with bzip2; pipe it through bzcat"},
-                  {0, "\xFD\x37zXZ", "compressed with xz; pipe it through xzcat"},
-                  {0, "\x04\x22\x4D\x18", "compressed with lz4; pipe it through lz4cat"},
-                  {0, "\xFF\x06\0\0sNaPpY"sv, "compressed with Snappy; unpack it first"},
-                  {0, "7z\xBC\xAF", "a 7z archive; unpack it first"},
-                  {0, "PK\x03\x04", "a zip archive or a spreadsheet; unpack it, or save it as CSV"},
-                  {0, "\xD0\xCF\x11\xE0", "an Excel workbook; save it as CSV"},
-                  {0, "PAR1\x15", "a Parquet file; convert it to CSV or JSON lines"},
-                  {257, "ustar\0"sv, "a tar archive; unpack it first"},
-                  {257, "ustar  \0"sv, "a tar archive; unpack it first"}};
-  for (const auto& format : kFormats) {
-    if (start.size() < format.offset || !start.substr(format.offset).starts_with(format.magic)) {
-      continue;
-    }
-    return absl::DataLossError(base::StrCat("this is not text, it is ", format.what));
-  }
-  return absl::OkStatus();
-}
-
 DecompressingReader::DecompressingReader(std::istream& in) : in_(in) {}
 DecompressingReader::~DecompressingReader() = default;
 

@@ -20,10 +20,6 @@ enum class Compression { kNone, kGzip, kZstd };
 // The compression that a file name asks for with .gz, .zst or .zstd.
 Compression CompressionOfName(std::string_view path);
 
-// kDataLoss names the format if `start` begins an archive, a spreadsheet or another binary file that
-// people mistake for a dump.
-absl::Status CheckIsText(std::string_view start);
-
 // Reads a stream, and decompresses it if its first bytes are those of gzip or Zstandard. Concatenated
 // members or frames are one stream.
 class DecompressingReader {

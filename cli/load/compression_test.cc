@@ -71,13 +71,10 @@ TEST_P(CompressionTest, NoFlippedBitChangesTheText) {
   }
 }
 
-TEST(Compression, FormatsByNameAndContent) {
+TEST(Compression, FormatsByName) {
   EXPECT_EQ(CompressionOfName("a.csv.GZ"), Compression::kGzip);
   EXPECT_EQ(CompressionOfName("a.zst"), Compression::kZstd);
   EXPECT_EQ(CompressionOfName("a.gz.csv"), Compression::kNone);
-  EXPECT_THAT(CheckIsText("BZh91AY&SY").ToString(), HasSubstr("bzip2"));
-  EXPECT_THAT(CheckIsText("PK\x03\x04").ToString(), HasSubstr("spreadsheet"));
-  EXPECT_TRUE(CheckIsText("PK,PAR1\n").ok());
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ using Records = std::vector<std::vector<std::string>>;
 // A reader of a text.
 struct Text {
   explicit Text(const std::string& text, CsvFormat format = {})
-      : in(text), source(*TextSource::Open(in, "")), reader(*source, std::move(format)) {}
+      : in(text), source(*TextSource::Open(in, "utf-8")), reader(*source, std::move(format)) {}
   std::istringstream in;
   std::unique_ptr<TextSource> source;
   CsvReader reader;

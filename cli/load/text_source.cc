@@ -18,6 +18,7 @@ namespace tholos::cli {
 namespace {
 
 constexpr size_t kPieceBytes = 64 << 10;
+constexpr size_t kStartBytes = 16;
 constexpr char kUtf8Mark[] = "\xEF\xBB\xBF";
 
 // "UTF-8" and "utf_8" are utf8.
@@ -56,14 +57,6 @@ Found FindEncoding(std::string_view text) {
   if (text.starts_with(kUtf8Mark)) return {"UTF-8", 3};
   if (text.starts_with("\xFF\xFE")) return {"UTF-16LE", 2};
   if (text.starts_with("\xFE\xFF")) return {"UTF-16BE", 2};
-  // Western text in UTF-16 has a zero in nearly every other byte, and other text hardly any.
-  size_t zeros[2] = {0, 0};
-  const std::string_view sample = text.substr(0, std::min<size_t>(text.size(), 1000) & ~size_t{1});
-  for (size_t i = 0; i < sample.size(); ++i) zeros[i % 2] += sample[i] == '\0' ? 1 : 0;
-  const size_t characters = sample.size() / 2;
-  const size_t least = std::max<size_t>(4, characters * 3 / 4);
-  if (zeros[1] >= least && zeros[0] == 0) return {"UTF-16LE", 0};
-  if (zeros[0] >= least && zeros[1] == 0) return {"UTF-16BE", 0};
   return {};
 }
 
@@ -72,11 +65,8 @@ size_t FindInvalid(std::string_view text) {
   size_t at = 0;
   while (at < text.size()) {
     size_t size = 1;
-    while (size < 4 && at + size < text.size() &&
-           (static_cast<uint8_t>(text[at + size]) & 0xC0) == 0x80) {
-      ++size;
-    }
-    if (!data::IsValidUtf8(text.substr(at, size))) return at;
+    while (size <= 4 && !data::IsValidUtf8(text.substr(at, size))) ++size;
+    if (size > 4) return at;
     at += size;
   }
   return at;
@@ -121,10 +111,15 @@ absl::StatusOr<std::unique_ptr<TextSource>> TextSource::Open(std::istream& in,
                                                              const std::string& encoding) {
   std::unique_ptr<TextSource> source(new TextSource(in));
   THOLOS_RETURN_IF_ERROR(source->Fill());
-  THOLOS_RETURN_IF_ERROR(CheckIsText(source->raw_));
   const Found found = FindEncoding(source->raw_);
   source->raw_.erase(0, found.mark_bytes);
   source->encoding_ = found.encoding.empty() ? encoding : found.encoding;
+  // UTF-16 without a mark, an archive or a spreadsheet could pass for rows of texts.
+  if (source->encoding_.empty() &&
+      std::string_view(source->raw_).substr(0, kStartBytes).contains('\0'))
+    return absl::DataLossError(
+        "this is not text, because its start has a zero byte. Unpack it, save it as CSV, or name "
+        "its encoding");
   if (PlainName(source->encoding_) == "utf16") source->encoding_ = "UTF-16LE";
   if (!IsUtf8(source->encoding_)) {
     THOLOS_ASSIGN_OR_RETURN(TextConverter converter,
@@ -214,26 +209,8 @@ absl::StatusOr<std::string> ReadText(std::istream& in, const std::string& encodi
 
 std::string ExplainBytes(std::string_view text) {
   if (data::IsValidUtf8(text)) return "";
-  const size_t invalid = FindInvalid(text);
-  std::string message =
-      absl::StrFormat("byte 0x%02X is not UTF-8", static_cast<uint8_t>(text[invalid]));
-  // The word around it, as Windows would show it.
-  const auto letter = [&](size_t at) {
-    const auto c = static_cast<unsigned char>(text[at]);
-    return c >= 0x80 || absl::ascii_isalnum(c);
-  };
-  constexpr size_t kLettersMax = 20;
-  size_t begin = invalid;
-  size_t end = invalid + 1;
-  while (begin > 0 && invalid - begin < kLettersMax && letter(begin - 1)) --begin;
-  while (end < text.size() && end - invalid < kLettersMax && letter(end)) ++end;
-  std::string word(text.substr(begin, end - begin));
-  std::string shown;
-  absl::StatusOr<TextConverter> windows = TextConverter::Open("windows-1252", "UTF-8");
-  if (windows.ok() && windows->Convert(&word, &shown)) {
-    absl::StrAppend(&message, "; in the encoding windows-1252 it reads '", shown, "'");
-  }
-  return message;
+  return absl::StrFormat("byte 0x%02X is not UTF-8; name the file's encoding, or unpack it",
+                         static_cast<uint8_t>(text[FindInvalid(text)]));
 }
 
 }  // namespace tholos::cli

@@ -34,8 +34,8 @@ class TextConverter {
   void* handle_;
 };
 
-// Reads a stream piece by piece. A byte order mark says its encoding, and is left out; UTF-16 without a
-// mark is told by its zeros; otherwise it is the one that is given, or UTF-8.
+// Reads a stream piece by piece. A byte order mark says its encoding, and is left out. Otherwise it is
+// the one that is given, or UTF-8.
 //
 // gzip and Zstandard are decompressed. kDataLoss: such data is truncated or damaged, or it is no text.
 //
@@ -80,7 +80,7 @@ class TextSink {
 // its texts. kInvalidArgument "line 3: ..." if it is no text.
 absl::StatusOr<std::string> ReadText(std::istream& in, const std::string& encoding);
 
-// Nothing for valid UTF-8; else "byte 0xFC is not UTF-8; in windows-1252 it is \"M\u00fcller\"".
+// Nothing for valid UTF-8; else "byte 0xFC is not UTF-8 ...".
 std::string ExplainBytes(std::string_view text);
 
 }  // namespace tholos::cli

@@ -20,9 +20,10 @@ TEST(TextSource, EncodingsAreFound) {
   EXPECT_EQ(Read("\xEF\xBB\xBFM\xC3\xBCller"), "M\xC3\xBCller");
   EXPECT_EQ(Read("\xFF\xFEM\0\xFC\0l\0"s), "M\xC3\xBCl");
   EXPECT_EQ(Read("\xFE\xFF\0M\0\xFC\0l"s), "M\xC3\xBCl");
-  EXPECT_EQ(Read("M\0a\0x\0;\0\n\0"s), "Max;\n");
-  EXPECT_EQ(Read("\0M\0a\0x\0;\0\n"s), "Max;\n");
-  EXPECT_EQ(Read("a\0b"s), "a\0b"s);
+  EXPECT_EQ(Read("M\0a\0x\0;\0\n\0"s, "utf-16"), "Max;\n");
+  for (const std::string& binary : {"\0M\0a\0x\0;\0\n"s, "PK\x03\x04\x14\0"s})
+    EXPECT_TRUE(Read(binary).starts_with("this is not text")) << Read(binary);
+  EXPECT_EQ(Read("a\0b"s, "utf-8"), "a\0b"s);
   EXPECT_EQ(Read(""), "");
 }
 
@@ -39,14 +40,14 @@ TEST(TextSource, EncodingsByName) {
 }
 
 TEST(TextSource, WhatIsNoTextIsNamedWithItsLine) {
-  EXPECT_EQ(
-      Read("a\nb\nHerr M\xFCller;\n"),
-      "line 3: byte 0xFC is not UTF-8; in the encoding windows-1252 it reads 'M\xC3\xBCller'");
+  EXPECT_EQ(Read("a\nb\nHerr M\xFCller;\n"),
+            "line 3: byte 0xFC is not UTF-8; name the file's encoding, or unpack it");
   EXPECT_EQ(Read("a\n\x81", "windows-1252"), "line 2: byte 0x81 is not windows-1252");
   EXPECT_EQ(Read("\xFF\xFE"
                  "a\0\n\0b"s),
             "line 2: byte 0x62 is not UTF-16LE");
   EXPECT_EQ(ExplainBytes("M\xC3\xBCller"), "");
+  EXPECT_TRUE(ExplainBytes("20\xB0").starts_with("byte 0xB0 "));
 }
 
 // A character of several bytes may lie across two pieces.
