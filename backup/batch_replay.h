@@ -15,8 +15,6 @@
 
 namespace tholos::backup {
 
-inline constexpr uint32_t kShippedBatchesLevel = 14;
-
 // Whether a write to the batchlog's table is shipped. Removals and the records of transactions are not.
 bool IsShippedBatch(std::string_view mutation);
 

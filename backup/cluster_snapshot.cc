@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
+#include "ring/features.h"
 
 namespace tholos::backup {
 namespace {
@@ -80,8 +81,8 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
   for (const auto& table : tables)
     if (std::ranges::count(pause.keyspaces, table->keyspace) == 0)
       pause.keyspaces.push_back(table->keyspace);
-  const bool pauses =
-      metadata->FormatLevel() >= kCommitPauseLevel && !context_.faults.Has("backup_is_no_cut");
+  const bool pauses = feature::kCommitPause.IsOnAt(metadata->FormatLevel()) &&
+                      !context_.faults.Has("backup_is_no_cut");
   for (int attempt = 1; pauses; ++attempt, pause.lease_millis *= 2) {
     asked_ = co_await peers_.Reach();
     pause.name = context_.NewName();

@@ -18,8 +18,6 @@
 
 namespace tholos::backup {
 
-inline constexpr uint32_t kCommitPauseLevel = 14;
-
 struct PausedSnapshots {
   std::vector<absl::StatusOr<std::string>>
       answers;  // to kSnapshot; none, if it has not come to that

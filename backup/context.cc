@@ -39,15 +39,6 @@ absl::StatusOr<std::unique_ptr<Store>> Context::OpenStore(const std::string& loc
                        brief ? options.patience / 100 : options.patience);
 }
 
-absl::Status Context::CheckAvailable() const {
-  for (const auto& [id, member] : cluster.metadata()->members) {
-    if (member.format_level >= cluster::kBackupsLevel) continue;
-    return absl::FailedPreconditionError(base::StrCat(
-        "node ", AddressOf(id), " runs an earlier release. Finish the rolling upgrade first"));
-  }
-  return absl::OkStatus();
-}
-
 Task<absl::Status> Context::ChangeSchedule(std::function<void(Schedule&)> change) {
   const base::Deadline deadline = clock.Now() + absl::Seconds(10);
   while (true) {

@@ -92,8 +92,6 @@ struct Context {
   absl::StatusOr<std::unique_ptr<Store>> OpenStore(const std::string& location,
                                                    const std::atomic<bool>& stop,
                                                    bool brief = false) const;
-  // kFailedPrecondition during a rolling upgrade.
-  absl::Status CheckAvailable() const;
   Task<absl::Status> ChangeSchedule(std::function<void(Schedule&)> change);
   // Data has bypassed the commit log. This only starts the next backup sooner than the scheduler would.
   Task<void> RequestBackup();

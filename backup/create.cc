@@ -229,8 +229,6 @@ class BackupAttempt {
 
   // A node of release 0.6 without a key does not know that the cluster encrypts.
   Task<absl::Status> CheckAllIsEncrypted() {
-    if (store_.encryption() == Store::Encryption::kAfterUpgrade)
-      job_.Say("warning: this backup is not encrypted, because the upgrade is not final");
     if (store_.encryption() != Store::Encryption::kOn) co_return absl::OkStatus();
     THOLOS_CO_ASSIGN_OR_RETURN(const auto sent, co_await store_.List(kDataPrefix + attempt_ + "/"));
     const auto is_plain = [](const StoredObject& each) {
@@ -278,8 +276,7 @@ class BackupAttempt {
     for (const auto& [node, result] : snapshot_.results)
       manifest.snapshots.push_back({node, result.began_micros});
     for (const auto& table : snapshot_.new_tables) manifest.tables.push_back({table->id, {}});
-    if (snapshot_.metadata->FormatLevel() >= kManifestExtensionLevel)
-      manifest.extension = std::move(extension);
+    manifest.extension = std::move(extension);
     return manifest;
   }
 

@@ -70,11 +70,10 @@ class EncryptedStores::Handle final : public Store {
         inner_(std::move(inner)),
         refuses_plain_(refuses_plain),
         key_(all.keyring_.newest()),
-        encrypts_(key_.has_value() && all.may_encrypt_()) {}
+        encrypts_(key_.has_value()) {}
 
   Encryption encryption() const override {
-    if (!key_.has_value()) return Encryption::kNoKey;
-    return encrypts_ ? Encryption::kOn : Encryption::kAfterUpgrade;
+    return encrypts_ ? Encryption::kOn : Encryption::kNoKey;
   }
 
   std::string SSTableSuffix() const override {

@@ -27,15 +27,14 @@ std::optional<encryption::KeyId> KeyInName(std::string_view key);
 
 class EncryptedStores final : public Stores {
  public:
-  // The references outlive it. Without keys it writes plain objects, and refuses to read encrypted ones. `may_encrypt` is asked from
-  // any thread when a store is opened, and `must_encrypt` before each plain object with data.
+  // The references outlive it. Without keys it writes plain objects, and refuses to read encrypted ones. `must_encrypt` is asked from
+  // any thread, before each plain object with data.
   EncryptedStores(
       Stores& stores, base::Random& random, const encryption::Keyring& keyring,
-      std::function<bool()> may_encrypt, std::function<bool()> must_encrypt = [] { return false; })
+      std::function<bool()> must_encrypt = [] { return false; })
       : stores_(stores),
         random_(random),
         keyring_(keyring),
-        may_encrypt_(std::move(may_encrypt)),
         must_encrypt_(std::move(must_encrypt)) {}
 
   absl::StatusOr<std::unique_ptr<Store>> Open(const std::string& location,
@@ -49,7 +48,6 @@ class EncryptedStores final : public Stores {
   Stores& stores_;
   base::Random& random_;
   const encryption::Keyring& keyring_;
-  const std::function<bool()> may_encrypt_;
   const std::function<bool()> must_encrypt_;
   mutable base::Mutex mutex_;
   std::set<encryption::KeyId> keys_read_ ABSL_GUARDED_BY(mutex_);

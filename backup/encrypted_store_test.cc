@@ -33,7 +33,7 @@ class EncryptedStoreTest : public testing::Test {
   const std::atomic<bool> never_ = false;
   MemoryStores memory_{/*seed=*/1};
   encryption::Keyring keyring_;
-  EncryptedStores stores_{memory_, world_.random(), keyring_, [] { return true; }};
+  EncryptedStores stores_{memory_, world_.random(), keyring_};
   std::unique_ptr<Store> store_;
 };
 
@@ -97,7 +97,7 @@ TEST_F(EncryptedStoreTest, AChangedCutOrSwappedObjectIsRefusedByName) {
 TEST_F(EncryptedStoreTest, WithoutTheKeyAnObjectIsNeitherMissingNorDamaged) {
   Put("backups/a", "manifest");
   const encryption::Keyring none;
-  EncryptedStores keyless(memory_, world_.random(), none, [] { return true; });
+  EncryptedStores keyless(memory_, world_.random(), none);
   const auto store = keyless.Open("/backups", never_).value();
   EXPECT_EQ(world_.Run(store->List("backups/"))->at(0).key, "backups/a");
   EXPECT_TRUE(encryption::IsMissingKey(world_.Run(GetWhole(*store, "backups/a")).status()));

@@ -15,6 +15,7 @@
 #include "data/codec.h"
 #include "data/schema/staging.h"
 #include "replica/decisions.h"
+#include "ring/features.h"
 #include "storage/commitlog/segment_format.h"
 #include "storage/directories.h"
 #include "storage/disk/disk_budget.h"
@@ -316,7 +317,8 @@ Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position 
        .from = {from.segment, from.offset},
        .to = {next.shards[shard].segment, next.shards[shard].offset}});
   int64_t micros = round.from_micros;
-  const bool ships_batches = context_.ring.Get()->transition().format_level >= kShippedBatchesLevel;
+  const bool ships_batches =
+      feature::kShippedBatches.IsOnAt(context_.ring.Get()->transition().format_level);
   const auto visit = [&](int64_t marked_micros, std::string_view mutation) {
     if (marked_micros != 0) micros = std::max(marked_micros, round.from_micros);
     const auto header = data::PeekMutation(mutation);

@@ -56,8 +56,6 @@ struct ReplicaFiles {
   static auto Fields(auto& m) { return std::tie(m.table, m.node, m.complete, m.files); }
 };
 
-// It is written once all nodes have this format level.
-inline constexpr uint32_t kManifestExtensionLevel = 11;
 struct ManifestExtension {
   // It exceeds those of the backups that the location had before, whatever the clocks showed.
   uint64_t sequence = 0;

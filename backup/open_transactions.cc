@@ -53,7 +53,6 @@ Task<absl::Status> FinishCommits(Context& context, std::vector<std::string> comm
 
 std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
     const ring::ClusterState& state) {
-  if (state.transition().format_level < coordinator::kTransactionsLevel) return {};
   auto tables = state.schema().tables();
   std::erase_if(tables, [](const auto& table) { return table->name != replica::kDecisionsTable; });
   return tables;

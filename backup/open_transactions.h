@@ -13,7 +13,7 @@ namespace tholos::backup {
 // Half of ClockSkew::kRoundTripMax, and the drift within ClockSkew::kSampleAgeMax.
 inline constexpr absl::Duration kSkewMeasuringError = absl::Milliseconds(300);
 
-// The Paxos tables, which hold the commits of transactions. Empty during an upgrade, when there are no transactions.
+// The Paxos tables, which hold the commits of transactions.
 std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
     const ring::ClusterState& state);
 

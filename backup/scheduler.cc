@@ -9,6 +9,7 @@
 #include "base/backoff.h"
 #include "base/status_macros.h"
 #include "base/words.h"
+#include "ring/features.h"
 
 namespace tholos::backup {
 namespace {
@@ -34,7 +35,7 @@ absl::Status CheckSchedule(const Service::NewSchedule& wanted) {
 }
 
 Task<absl::Status> CheckNoPlainEnters(cluster::Metadata::Ptr metadata, Store& store) {
-  if (metadata->FormatLevel() < cluster::kMasterKeysLevel || !metadata->master_keys.empty())
+  if (!feature::kMasterKeys.IsOnAt(metadata->FormatLevel()) || !metadata->master_keys.empty())
     co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto manifests, co_await store.List(kManifestPrefix));
   if (std::ranges::none_of(manifests, &StoredObject::encrypted)) co_return absl::OkStatus();
@@ -46,7 +47,6 @@ Task<absl::Status> CheckNoPlainEnters(cluster::Metadata::Ptr metadata, Store& st
 }  // namespace
 
 Task<absl::Status> Service::SetSchedule(NewSchedule wanted) {
-  THOLOS_CO_RETURN_IF_ERROR(context_->CheckAvailable());
   base::Uuid stream;
   bool is_new = false;
   if (!wanted.location.empty()) {
@@ -99,7 +99,7 @@ ring::NodeId Service::SchedulingNode() const {
   return {};
 }
 
-// Only the scheduling node reads the location, unless its release is too old. If it does not answer, its last verdict stands.
+// Only the scheduling node reads the location. If it does not answer, its last verdict stands.
 Task<WindowCheck> Service::CheckWindowOrAsk() {
   const cluster::Metadata::Ptr metadata = context_->cluster.metadata();
   const Schedule schedule = Schedule::Of(*metadata);
@@ -108,8 +108,7 @@ Task<WindowCheck> Service::CheckWindowOrAsk() {
   if (const ring::NodeId node = SchedulingNode(); node != context_->self) {
     Job asking;
     const auto answer = co_await worker_.peers().Run(node, Step::kWindow, "", asking);
-    if (!absl::IsUnimplemented(answer.status()))
-      co_return WindowCheck{answer.value_or(context_->window_error)};
+    co_return WindowCheck{answer.value_or(context_->window_error)};
   }
   if (context_->clock_guard.InDoubt()) co_return WindowCheck{"a node's clock has just jumped"};
   const auto store = context_->OpenStore(schedule.location, stop_checks_, /*brief=*/true);

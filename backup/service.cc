@@ -105,7 +105,6 @@ absl::StatusOr<Service::JobPtr> Service::StartJob(base::Uuid id, std::string wha
     return *known;
   if (!context_->started || context_->runner.stopping())
     return absl::UnavailableError("the node is starting or stopping");
-  THOLOS_RETURN_IF_ERROR(context_->CheckAvailable());
   if (static_cast<size_t>(std::ranges::count_if(jobs_, IsRunning)) >= kRunningJobsMax)
     return absl::FailedPreconditionError(
         base::StrCat("this node runs ", kRunningJobsMax, " backups and restores already"));
@@ -215,7 +214,6 @@ Task<absl::Status> Service::RemoveClusterSnapshot(Job& job, FindStep step) {
 }
 
 Task<absl::Status> Service::Cancel() {
-  THOLOS_CO_RETURN_IF_ERROR(context_->CheckAvailable());
   const absl::Status told =
       co_await worker_.peers().Demand(worker_.peers().LiveMembers(), Step::kCancel, "");
   const auto drop = [](data::Schema schema, int64_t now) -> absl::StatusOr<data::Schema> {
@@ -228,80 +226,6 @@ Task<absl::Status> Service::Cancel() {
   THOLOS_CO_RETURN_IF_ERROR(
       co_await context_->cluster.schema().Apply(drop, context_->clock.Now() + absl::Seconds(10)));
   co_return told.ok() ? told : absl::AbortedError("not all jobs are stopping: " + MessageOf(told));
-}
-
-// One node's snapshot ----------------------------------------------------------------------------
-
-// Returns an empty text if the engine can restore the snapshot by itself.
-Task<absl::StatusOr<std::string>> Service::WhyNotByLinks(const data::TableSchema& table,
-                                                         const LocalSnapshot& snapshot) {
-  if (snapshot.dropped) co_return "The snapshot is of a dropped table";
-  if (!context_->ring.Get()->schema().ViewsOf(table.id).empty())
-    co_return "The table has materialized views";
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await context_->fs.List(snapshot.path));
-  for (const base::DirectoryEntry& entry : entries) {
-    const auto generation = sstable::ParseFileName(entry.name);
-    if (generation.has_value() && snapshot.manifest.Find(*generation) == nullptr)
-      co_return "The snapshot's directory has further SSTables";
-  }
-  const cluster::Metadata::Ptr now = context_->cluster.metadata();
-  const auto then = cluster::Metadata::Decode(snapshot.note.metadata);
-  if (now->members.size() == 1) co_return "";
-  if (!then.ok()) co_return "The snapshot does not say in which ring it was taken";
-  const auto ranges_then = then->State()->Ranges(
-      then->schema->keyspaces().empty() ? "" : then->schema->keyspaces().front()->name);
-  const bool own =
-      ranges_then.ok() &&
-      snapshot.note.owned == OwnedTokens(*then->State(), snapshot.keyspace, context_->self);
-  if (own && ranges_then == now->State()->Ranges(table.keyspace)) co_return "";
-  co_return "The ring has changed since the snapshot";
-}
-
-Task<absl::StatusOr<std::vector<std::string>>> Service::RestoreOwnSnapshot(data::TableSchema table,
-                                                                           std::string name) {
-  auto snapshot = co_await snapshots_.FindLive(table, name);
-  if (absl::IsNotFound(snapshot.status())) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto all, co_await snapshots_.List());
-    for (const LocalSnapshot& each : all) {
-      const bool newer = !snapshot.ok() || each.note.created_micros > snapshot->note.created_micros;
-      if (each.dropped && each.keyspace == table.keyspace && each.table == table.name &&
-          each.name == name && newer)
-        snapshot = each;
-    }
-  }
-  if (absl::IsNotFound(snapshot.status()))
-    co_return absl::NotFoundError(
-        base::StrCat("there is no such snapshot: ", name, " of ", table.QualifiedName()));
-  if (!snapshot.ok()) co_return snapshot.status();
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::string why, co_await WhyNotByLinks(table, *snapshot));
-  absl::Status can_load = context_->CheckAvailable();
-  for (const auto& [node, member] : context_->cluster.metadata()->members)
-    can_load.Update(worker_.peers().CheckUp(node));
-  if (!why.empty() && can_load.ok()) {
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        const JobPtr job,
-        StartRestore(base::Uuid::Random(context_->names), {.from = RestoreRequest::From::kDirectory,
-                                                           .location = snapshot->path,
-                                                           .names = {table.QualifiedName()}}));
-    co_await job->done.Wait();
-    THOLOS_CO_RETURN_IF_ERROR(job->status);
-    co_return std::vector<std::string>{
-        why + ", so its rows were sent to all their replicas in today's ring."};
-  }
-  if (snapshot->dropped ||
-      (!can_load.ok() && !context_->ring.Get()->schema().ViewsOf(table.id).empty()))
-    co_return can_load;
-  THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
-  THOLOS_CO_RETURN_IF_ERROR(co_await context_->engine->RestoreSnapshot(table.id, name));
-  context_->request_cleanup();
-  THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
-  co_await context_->RequestBackup();
-  if (why.empty()) co_return std::vector<std::string>();
-  co_return absl::AbortedError(
-      base::StrCat(why,
-                   ", and only the snapshot's own rows that this node owns in today's ring were "
-                   "restored. Run the command again later, because ",
-                   can_load.message()));
 }
 
 }  // namespace tholos::backup

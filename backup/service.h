@@ -69,11 +69,6 @@ class Service {
 
   Task<absl::Status> SetSchedule(NewSchedule wanted);
 
-  // Merges one of this node's snapshots into the table: by hard links if the ring is as it was, and
-  // otherwise as a bulk load. Returns what the operator should know.
-  Task<absl::StatusOr<std::vector<std::string>>> RestoreOwnSnapshot(data::TableSchema table,
-                                                                    std::string name);
-
  private:
   absl::StatusOr<JobPtr> StartJob(base::Uuid id, std::string what,
                                   std::function<Task<absl::Status>(Job&)> run);
@@ -82,8 +77,6 @@ class Service {
   Task<absl::Status> RunImport(Job& job, base::Uuid upload, RestoreRequest request);
   absl::StatusOr<std::string> LocationOrScheduled(const std::string& location) const;
   Task<absl::Status> RemoveClusterSnapshot(Job& job, FindStep step);
-  Task<absl::StatusOr<std::string>> WhyNotByLinks(const data::TableSchema& table,
-                                                  const LocalSnapshot& snapshot);
 
   // scheduler.cc
   struct Attempts;

@@ -70,7 +70,7 @@ class Store {
   virtual std::string NameOf(std::string_view key) const = 0;
 
   // Whether the objects that it writes are encrypted (encrypted_store.h).
-  enum class Encryption : uint8_t { kNoKey, kAfterUpgrade, kOn };
+  enum class Encryption : uint8_t { kNoKey, kOn };
   virtual Encryption encryption() const { return Encryption::kNoKey; }
   // How the key of an SSTable's object ends. It names the master key, so that a backup reuses no object that needs an earlier one.
   virtual std::string SSTableSuffix() const { return ".sst"; }

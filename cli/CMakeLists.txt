@@ -65,7 +65,7 @@ add_library(tholos_cli STATIC
   load/row_source.cc
   load/row_windows.cc
   shell/script_rows.cc
-  session_client.cc
+  pipeline.cc
   shell/shell.cc
   shell/shell_commands.cc
   shell/shell_words.cc

@@ -112,8 +112,7 @@ std::vector<CommandGroup> CommandGroups() {
         {"sstable scrub", "sstable scrub 7.sst --to rescued --generation 8"},
         {"bench", "bench --seconds 10 write read"},
         {"version", "version"},
-        {"help", "help backup restore"}}},
-      {"", {{"restore", "restore shop.orders before-deploy"}}}};
+        {"help", "help backup restore"}}}};
 }
 
 class GroupedHelp : public CLI::Formatter {
@@ -121,7 +120,6 @@ class GroupedHelp : public CLI::Formatter {
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode /*mode*/) const override {
     std::string text;
     for (const CommandGroup& group : CommandGroups()) {
-      if (group.title.empty()) continue;
       absl::StrAppend(&text, "\n", group.title, ":\n");
       for (const auto& [name, example] : group.examples) {
         if (name.find(' ') == std::string::npos)

@@ -52,8 +52,7 @@ void Connection::SetDeadline(grpc::ClientContext* context) const {
 }
 
 bool Connection::Supports(const grpc::Status& status) const {
-  const bool lacks = status.error_code() == grpc::StatusCode::UNIMPLEMENTED ||
-                     status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
+  const bool lacks = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
   if (!status.ok() && !lacks) Fail(Explain(status));
   return status.ok();
 }

@@ -29,7 +29,7 @@ class Connection {
   // "UNAVAILABLE: cannot reach 127.0.0.1:9043: ..." or the server's own message.
   std::string Explain(const grpc::Status& status) const;
 
-  // For a call that a node of an earlier release may lack: false then. Any other error ends the command.
+  // False if the node is in no state for the call, as after a drain. Any other error ends the command.
   bool Supports(const grpc::Status& status) const;
 
  private:

@@ -17,13 +17,6 @@ absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string&
     connection.SetDeadline(&context);
     v1::ExecuteResponse response;
     const grpc::Status status = connection.cql().Execute(&context, request, &response);
-    if (status.error_code() == grpc::StatusCode::INVALID_ARGUMENT)
-      return absl::UnimplementedError(connection.Explain(status) +
-                                      " (this needs a node of release " +
-                                      (view == "table_writes"                           ? "0.7"
-                                       : view == "running_statements" || view == "jobs" ? "0.6"
-                                                                                        : "0.4") +
-                                      " or later)");
     if (!status.ok())
       return absl::Status(static_cast<absl::StatusCode>(status.error_code()),
                           connection.Explain(status));

@@ -82,8 +82,7 @@ struct CallRequest {
   bool prepare_only = false;  // ends when the statement is prepared, with an empty result
   uint32_t attempt = 0;       // From 1, with Options::request_ids.
   bool persists = false;      // Only the deadline limits its tries, between which it pauses.
-  int64_t request_time =
-      0;  // It is set if the client has added the id, and the cluster honours this.
+  int64_t request_time = 0;   // It is set if the client has added the id.
 };
 
 class Call : public std::enable_shared_from_this<Call> {

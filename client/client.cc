@@ -143,9 +143,7 @@ void Client::Impl::GiveRequestId(const CallOptions& call, CallRequest* request) 
   request->timestamp = call.timestamp.value_or(last_timestamp_);
   if (call.request_id.empty()) {
     request->request_id = request_ids_.Next().AsBytes();
-    // A cluster shows its id once all its nodes honour the time.
-    if (!closed_ && !cluster_->view()->topology.cluster_id().empty())
-      request->request_time = last_timestamp_;
+    request->request_time = last_timestamp_;
   }
   request->idempotent = true;
   request->attempt = 1;

@@ -173,11 +173,7 @@ std::shared_ptr<const View> Cluster::view() const {
 
 void Cluster::Install(Topology topology) {
   const std::shared_ptr<const View> old = view();
-  if (!topology.cluster_id().empty()) {
-    channels_.SetCluster(topology.cluster_id());
-  } else if (old == nullptr) {
-    channels_.SetCluster(topology.cluster_name());
-  }
+  channels_.SetCluster(topology.cluster_id());
   auto next = std::make_shared<View>();
   std::vector<std::string> addresses;
   for (const Node& node : topology.nodes()) addresses.push_back(node.address);

@@ -17,8 +17,7 @@
 
 namespace tholos::client {
 
-// The cluster that some channels stay with: its id, or its name if it has nodes of an earlier release. While it is empty, the
-// first response sets it. Thread-safe.
+// The id of the cluster that some channels stay with. While it is empty, the first response sets it. Thread-safe.
 class ClusterPin {
  public:
   std::string Get() const {

@@ -54,11 +54,8 @@ absl::Status StatusFrom(const pb::Error& error) {
   request.keyspace = detail.keyspace();
   request.name =
       request.kind == base::RequestErrorKind::kUnprepared ? detail.prepared_id() : detail.table();
-  auto cause = static_cast<base::ErrorCause>(detail.cause());
-  // Nodes before release 0.4 send only these texts.
-  if (error.message().ends_with("the node is stopping")) cause = base::ErrorCause::kStopping;
-  if (error.message().starts_with("Batch too large")) cause = base::ErrorCause::kBatchTooLarge;
-  return base::WithCause(cause, base::MakeRequestError(request, error.message()));
+  return base::WithCause(static_cast<base::ErrorCause>(detail.cause()),
+                         base::MakeRequestError(request, error.message()));
 }
 
 namespace {

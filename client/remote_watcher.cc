@@ -109,8 +109,8 @@ class RemoteWatcher final : public Watcher {
     pb::Topology topology;
     THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->GetTopology(context, {}, &topology)));
     ClusterPin& pin = *channels_.login().pin;
-    pin.SetIfEmpty(topology.cluster_name());  // A node of an earlier release has not set it.
-    if (pin.Get() != topology.cluster_id() && pin.Get() != topology.cluster_name())
+    pin.SetIfEmpty(topology.cluster_id());
+    if (pin.Get() != topology.cluster_id())
       return absl::UnavailableError(targets_[turn_] + " belongs to another cluster");
     const auto self =
         std::ranges::find(topology.nodes(), topology.host_id(), &pb::TopologyNode::host_id);

@@ -28,7 +28,8 @@ std::shared_ptr<Session> Session::Start(std::shared_ptr<pb::Tholos::Stub> stub, 
 }
 
 bool Session::TakeQueued() {
-  if (!connected_ || writing_ || reads_ended_ || queued_.calls_size() == 0) return false;
+  if (!(connected_ || sends_at_once_) || writing_ || reads_ended_ || queued_.calls_size() == 0)
+    return false;
   writing_ = true;
   request_.Clear();
   request_.Swap(&queued_);
@@ -38,6 +39,11 @@ bool Session::TakeQueued() {
 
 // While a write is being started somewhere, the stream must not go: OnWriteDone comes back here.
 bool Session::TakeHold() { return reads_ended_ && !writing_ && std::exchange(held_, false); }
+
+void Session::SendAtOnce() {
+  const base::MutexLock lock(&mutex_);
+  sends_at_once_ = true;
+}
 
 void Session::Submit(pb::SessionCall call, base::MonotonicTime give_up, Done done) {
   bool write = false;

@@ -6,7 +6,7 @@
 //            here            metadata came)
 //
 // Nothing is written before the stream is connected, so a call of a stream that never was is known
-// not to have been sent.
+// not to have been sent. A caller that does not need to know this says SendAtOnce.
 #pragma once
 
 #include <grpcpp/client_context.h>
@@ -54,6 +54,8 @@ class Session
   Shard shard() const { return shard_.load(std::memory_order_relaxed); }
   int sharding_bits() const { return sharding_bits_; }
 
+  // Before the first Submit. A proxy may hold the node's metadata back until there is a response.
+  void SendAtOnce();
   void Submit(tholos::v1::SessionCall call, base::MonotonicTime give_up, Done done);
   // Fails the calls whose time to give up has come: kDeadlineExceeded.
   void Sweep(base::MonotonicTime now);
@@ -103,6 +105,7 @@ class Session
   tholos::v1::SessionRequest queued_ ABSL_GUARDED_BY(mutex_);
   uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = 1;
   uint64_t sent_up_to_ ABSL_GUARDED_BY(mutex_) = 0;  // ids that were given to gRPC
+  bool sends_at_once_ ABSL_GUARDED_BY(mutex_) = false;
   bool connected_ ABSL_GUARDED_BY(mutex_) = false;
   bool writing_ ABSL_GUARDED_BY(mutex_) = false;
   bool reads_ended_ ABSL_GUARDED_BY(mutex_) = false;

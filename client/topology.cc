@@ -33,6 +33,10 @@ bool Topology::IsOfSameCluster(const Topology& known) const {
 }
 
 absl::StatusOr<Topology> Topology::From(const pb::Topology& message) {
+  // Such a cluster would apply a repeated write twice.
+  if (message.cluster_id().empty())
+    return absl::FailedPreconditionError(
+        "this client needs all nodes upgraded to release 0.6 or later");
   Topology topology;
   topology.version_ = message.version();
   topology.cluster_name_ = message.cluster_name();

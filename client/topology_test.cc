@@ -11,6 +11,7 @@ namespace pb = ::tholos::v1;
 pb::Topology Message() {
   pb::Topology message;
   message.set_version("1");
+  message.set_cluster_id("id");
   message.set_host_id("B");
   for (const char* id : {"A", "B", "C"}) {
     pb::TopologyNode* node = message.add_nodes();
@@ -28,6 +29,12 @@ pb::Topology Message() {
   keyspace->set_keyspace("ks");
   keyspace->set_placement(0);
   return message;
+}
+
+TEST(Topologies, OfAClusterBeforeRelease6AreRefused) {
+  pb::Topology message = Message();
+  message.clear_cluster_id();
+  EXPECT_TRUE(absl::IsFailedPrecondition(Topology::From(message).status()));
 }
 
 TEST(Topologies, FindTheReplicasOfATokenAndEndsBelongToTheirRange) {

@@ -10,7 +10,7 @@ tholos_module(cluster
     disk_notice.cc
     first_release.cc
     follower.cc
-    format_level.cc
+    floor.cc
     foreign_cluster.cc
     fork_check.cc
     fresh_start.cc
@@ -72,7 +72,7 @@ tholos_module(cluster
     truncation.cc
     upgrade.cc
     voters.cc
-  SEEDED ring_remote.cc new_addresses.cc cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
+  SEEDED floor.cc ring_remote.cc new_addresses.cc cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
     copy_check.cc fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_redundancy.cc ring_settler.cc role_service_impl.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
@@ -94,7 +94,6 @@ tholos_module(cluster
     ring_plan_test.cc
     schema_service_impl_test.cc
     system_replication_test.cc
-    truncation_test.cc
     voters_test.cc
   TEST_DEPS rpc_sim base_sim)
 

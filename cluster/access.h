@@ -6,9 +6,6 @@
 
 namespace tholos::cluster {
 
-// Roles and this record are in the metadata log from this format level on.
-inline constexpr uint32_t kRolesLevel = 14;
-
 // Each includes the one before it. The number is in the log.
 enum class Access : uint8_t { kOpen = 0, kPasswords = 1, kPermissions = 2 };
 

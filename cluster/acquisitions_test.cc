@@ -5,6 +5,7 @@
 #include "cluster/testing_turns.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -78,7 +79,7 @@ TEST(Acquisitions, ANewPlanLeavesAloneWhatWasPendingBefore) {
 TEST(Acquisitions, AnOlderReleaseReadsTheMetadataAndPendingRangesAreStillFound) {
   turns::Turns ring(3);
   Member old = turns::MemberAt(1);
-  old.format_level = kMovesLevel;
+  old.format_level = feature::kMoves.level;
   Metadata::Ptr now =
       Apply(Metadata(), 1,
             Found{"test", {old, turns::MemberAt(2), turns::MemberAt(3)}, *ring->schema})

@@ -1,7 +1,6 @@
 // The id by which clients know their cluster. It is the id of the metadata log, as text.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,17 +13,15 @@ namespace tholos::cluster {
 // Thread-safe.
 class ClusterId {
  public:
-  void Set(const base::Uuid& log, uint32_t format_level) {
+  void Set(const base::Uuid& log) {
     if (log.IsNil()) return;
     const base::MutexLock lock(&mutex_);
     if (std::string id = log.ToString(); id != id_) former_ = std::exchange(id_, std::move(id));
-    is_shown_ = format_level >= kLevel;
   }
 
-  // Empty while the cluster has nodes that would refuse a call with the id.
-  std::string Shown() const {
+  std::string Get() const {
     const base::MutexLock lock(&mutex_);
-    return is_shown_ ? id_ : "";
+    return id_;
   }
 
   bool Matches(std::string_view id) const {
@@ -33,13 +30,10 @@ class ClusterId {
   }
 
  private:
-  static constexpr uint32_t kLevel = 13;
-
   mutable base::Mutex mutex_;
   std::string id_ ABSL_GUARDED_BY(mutex_);
   // A seed that gives up its empty cluster for another (hello.h) keeps its clients.
   std::string former_ ABSL_GUARDED_BY(mutex_);
-  bool is_shown_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace tholos::cluster

@@ -95,18 +95,8 @@ base::Task<absl::StatusOr<ProcessIdentity>> CopyCheck::Identify(base::Endpoint a
   const auto response = co_await deps_.transport.Call(
       {.to = address, .verb = rpc::kIdentifyVerb, .body = std::move(body)},
       clock_.Now() + kIdentifyTimeout);
-  if (response.ok()) co_return DecodeProcessIdentity(*response);
-  if (!absl::IsUnimplemented(response.status())) co_return response.status();
-  // The generation tells the processes of an earlier release apart.
-  const gossip::Echo own{{self_, deps_.gossiper.state().own().generation, clock_.WallMicros()}};
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      const std::string bytes,
-      co_await deps_.transport.Call(
-          {.to = address, .verb = rpc::Verb::kEcho, .body = gossip::Encode(own)},
-          clock_.Now() + kIdentifyTimeout));
-  THOLOS_CO_ASSIGN_OR_RETURN(const gossip::Echo echo, gossip::DecodeEcho(bytes));
-  co_return ProcessIdentity{.node = echo.sender.id,
-                            .nonce = static_cast<uint64_t>(echo.sender.generation)};
+  if (!response.ok()) co_return response.status();
+  co_return DecodeProcessIdentity(*response);
 }
 
 base::Task<Duplicate> CopyCheck::FindDuplicate(ProcessIdentity process, base::Endpoint address,

@@ -20,8 +20,6 @@
 
 namespace tholos::cluster {
 
-inline constexpr uint32_t kStampsLevel = 13;
-
 // A copy of a data directory still leads to the original's disks if it has links to them. So a node locks its stamps while it runs.
 class StampLocks {
  public:
@@ -36,7 +34,7 @@ class StampLocks {
 base::Task<absl::Status> CheckStamps(base::FileSystem& fs, base::Random& random, base::Log& log,
                                      std::string root);
 
-// REQUIRES: kStampsLevel is in force. An error in one directory does not keep the others from being stamped.
+// An error in one directory does not keep the others from being stamped.
 base::Task<absl::Status> WriteMissingStamps(base::FileSystem& fs, base::Random& random,
                                             std::string root, ring::NodeId self);
 

@@ -11,7 +11,6 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "rpc/verbs/statements.h"
 
 namespace tholos::cluster {
 namespace {
@@ -50,8 +49,6 @@ Follower::Follower(Deps deps, base::Metrics& metrics, base::Log& log)
   deps_.gossiper.Observe([this](const gossip::PeerEvent& event) { OnEvent(event); });
   const auto tell = [this](uint64_t epoch) {
     deps_.transport.SetEpoch(epoch);
-    deps_.transport.SendOwners(epoch > 0 &&
-                               deps_.in_force.metadata()->FormatLevel() >= rpc::kOwnersLevel);
     deps_.gossiper.SetOwn(StateKey::kEpoch, base::StrCat(epoch));
   };
   tell(deps_.in_force.metadata()->epoch);

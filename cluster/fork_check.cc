@@ -13,7 +13,6 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr uint32_t kLogHashLevel = 11;
 constexpr absl::Duration kCompareTime = absl::Seconds(1);
 constexpr absl::Duration kCompareInterval = absl::Seconds(3);
 // A peer that is starting too gives no entries until it has made its own comparison.
@@ -53,9 +52,7 @@ ForkCheck::ForkCheck(Options options, Deps deps) : options_(std::move(options)),
 std::vector<ForkCheck::Peer> ForkCheck::Peers() const {
   const Metadata& now = *deps_.metadata.metadata();
   std::vector<Peer> peers;
-  if (!now.members.contains(options_.self) || now.FormatLevel() < kLogHashLevel ||
-      options_.faults.Has("fork_unnoticed"))
-    return peers;
+  if (!now.members.contains(options_.self) || options_.faults.Has("fork_unnoticed")) return peers;
   for (const auto& [id, member] : now.members)
     if (id != options_.self && !now.RemovesAsDead(id))
       peers.emplace_back(id, member.node.internode);

@@ -12,7 +12,7 @@ constexpr uint8_t kVersion = 1;
 }  // namespace
 
 // version (1 byte), state (1 byte), cluster name, host id (16 bytes), log id (16 bytes), epoch, members,
-// flags (1 byte; bit 0: has keyspaces, bit 1: has itself), itself (metadata_codec.cc), schema.
+// flags (1 byte; bit 0: has keyspaces, bit 1: has itself, bit 2: migrates), itself (metadata_codec.cc), schema.
 std::string Encode(const Hello& hello) {
   std::string out;
   base::PutU8(&out, kVersion);
@@ -22,7 +22,8 @@ std::string Encode(const Hello& hello) {
   base::PutUuid(&out, hello.log);
   base::PutVarint(&out, hello.epoch);
   base::PutVarint(&out, hello.members);
-  base::PutU8(&out, static_cast<uint8_t>((hello.has_keyspaces ? 1 : 0) | (hello.self ? 2 : 0)));
+  base::PutU8(&out, static_cast<uint8_t>((hello.has_keyspaces ? 1 : 0) | (hello.self ? 2 : 0) |
+                                         (hello.migrates ? 4 : 0)));
   if (hello.self.has_value()) PutMember(&out, *hello.self);
   base::PutBytes(&out, hello.schema);
   return out;
@@ -45,6 +46,7 @@ absl::StatusOr<Hello> DecodeHello(std::string_view bytes) {
   hello.members = in.Varint();
   const uint8_t flags = in.U8();
   hello.has_keyspaces = (flags & 1) != 0;
+  hello.migrates = (flags & 4) != 0;
   if ((flags & 2) != 0) hello.self = TakeMember(&in);
   hello.schema = in.Bytes();
   if (!in.AtEnd()) in.Fail();

@@ -29,6 +29,7 @@ struct Hello {
   uint64_t epoch = 0;
   uint64_t members = 0;
   bool has_keyspaces = false;  // other than the system's
+  bool migrates = false;       // It waits for the floor, and serves nothing (floor.cc).
   // kUpgraded, in answers: itself and its schema.
   std::optional<Member> self;
   std::string schema;

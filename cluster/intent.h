@@ -1,4 +1,4 @@
-// The parts of the metadata that record what the operator wants, and what became of it. All need kIntentLevel.
+// The parts of the metadata that record what the operator wants, and what became of it. All need format level 13.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,6 @@
 #include <string>
 
 namespace tholos::cluster {
-
-inline constexpr uint32_t kIntentLevel = 13;
 
 // A reset is kept too, because it also ends the temporary values of single nodes.
 struct StoredSetting {

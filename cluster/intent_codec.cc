@@ -1,6 +1,7 @@
 #include "cluster/intent_codec.h"
 
 #include "base/uuid_coding.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -68,7 +69,7 @@ StoreSettings TakeSettingsEntry(base::Reader* in) {
 
 bool HasIntent(const Metadata& value) {
   const std::optional<RingChange>& change = value.ring_change;
-  return value.FormatLevel() >= kIntentLevel &&
+  return feature::kIntent.WasOnAt(value.FormatLevel()) &&
          (!value.settings.empty() || !value.weights.empty() || !value.outcomes.empty() ||
           (change.has_value() &&
            (change->first_began != 0 || change->unattended || !change->weights_after.empty())));

@@ -12,6 +12,7 @@
 #include "cluster/directory_stamps.h"
 #include "cluster/sealed_file.h"
 #include "cluster/token_coding.h"
+#include "ring/features.h"
 #include "storage/directories.h"
 
 namespace tholos::cluster {
@@ -22,7 +23,9 @@ constexpr uint32_t kVersion = 4;
 
 // All have the same body. Earlier releases would take the SSTables of levels 13 and 14 for damaged ones.
 uint32_t VersionOfLevel(uint32_t format_level) {
-  return format_level >= kNodeFileLevel ? kVersion : format_level >= kStampsLevel ? 3 : 2;
+  return feature::kNodeFile.IsOnAt(format_level) ? kVersion
+         : format_level >= feature::kFloorLevel  ? 3
+                                                 : 2;
 }
 
 SealedFile FileIn(const std::string& directory) {

@@ -75,7 +75,5 @@ base::Task<absl::StatusOr<std::optional<LocalNode>>> ReadLocalNode(base::FileSys
 // The file's version keeps releases that lack `format_level` from starting, and no later save lowers it.
 base::Task<absl::Status> SaveLocalNode(base::FileSystem& fs, std::string directory, LocalNode node,
                                        uint32_t format_level = 0);
-// The last format level that has raised that version.
-inline constexpr uint32_t kNodeFileLevel = 14;
 
 }  // namespace tholos::cluster

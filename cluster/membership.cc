@@ -141,6 +141,7 @@ Hello Membership::Self(bool with_schema) const {
   Hello hello;
   hello.cluster_name = local_.place.cluster_name;
   hello.id = local_.id;
+  hello.migrates = migrates_;
   if (metadata().founded()) {
     hello.state = Hello::State::kMember;
     hello.log = deps_.metadata.log().id();
@@ -456,6 +457,7 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
   const base::Clock& clock = base::Loop::Current().clock();
   const Metadata::Ptr seen = deps_.metadata.metadata();
   if (!seen->members.contains(local_.id)) {
+    THOLOS_CO_RETURN_IF_ERROR(CheckFloorOfJoin());
     if (options_.access.has_value())
       THOLOS_CO_RETURN_IF_ERROR(CheckAccess(*seen, local_.id, *options_.access));
     // The log has the roles' password hashes, and must not stay here in clear.
@@ -465,9 +467,8 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
     }
     // The founders of an empty cluster join one by one, without the wait for others.
     const bool in_turn =
-        seen->HasTurns() &&
-        (seen->HasKeyspacesBeside(options_.system_schema) ||
-         seen->members.size() >= FounderCount(options_.founders, seeds_.addresses().size()));
+        seen->HasKeyspacesBeside(options_.system_schema) ||
+        seen->members.size() >= FounderCount(options_.founders, seeds_.addresses().size());
     if (seen->ring_change.has_value() && !in_turn) co_return WaitsFor(seen->ring_change->what);
     THOLOS_CO_ASSIGN_OR_RETURN(const auto replaced, co_await Replaced());
     if (options_.datacenter.empty()) local_.place.datacenter = DefaultDatacenter(seen->Nodes());

@@ -5,7 +5,8 @@
 //   later starts       it is a member, and serves at once by the metadata that it has; where its
 //                      addresses or its release changed, it tells the log meanwhile
 //   with `replace`     it never founds a cluster. If no seed has one, it waits for an old peer to call
-//   after an upgrade   from the first release, which had no log: see upgrade.h; it serves meanwhile
+//   after an upgrade   from the first release, which had no log: see upgrade.cc
+//   below the floor    it serves nothing until all members run this release: see floor.cc
 //
 // A node that joins a cluster with data is a member that waits for its turn, and gets them first (ring_mover.h).
 //
@@ -73,6 +74,8 @@ struct MembershipOptions {
   std::string rack;                     // as configured; it may be empty
   std::optional<Access> access = {};    // Nothing: the node has no ports for clients.
   std::set<uint64_t> master_keys = {};  // the ids of those in its key file
+  // Dead members that a migration does not wait for: host ids or addresses, with commas between them.
+  std::string migrate_without = {};
 };
 
 // The node as a member, with the tokens that it has.
@@ -104,6 +107,12 @@ class Membership {
   // kFailedPrecondition - the cluster refuses this node (its name, address or release); kUnavailable - no
   // seed told of a cluster in time; those of the file system.
   base::Task<absl::Status> Join();
+  // Whether this process has started on data from below the floor. It then opens no storage, and ends after AwaitFloor.
+  bool migrates() const { return migrates_; }
+  // Before Join. kFailedPrecondition: a member is serving below the floor.
+  base::Task<absl::Status> CheckNoOlderPeer();
+  // After Join, while the gossiper runs. It waits without a limit. kFailedPrecondition: as above, or `migrate_without` is wrong.
+  base::Task<absl::Status> AwaitFloor();
   // Once joined: whether the doors for clients are open.
   void SetServing(bool serving);
   // While it holds the level, this node records the cluster's format level instead of the one that it knows.
@@ -167,6 +176,12 @@ class Membership {
   base::Task<void> FollowSeeds(base::Job& job);
   void NoteNewAddresses(const Metadata::Ptr& newest);
 
+  // floor.cc: one whose cluster is below the floor.
+  uint32_t Floor() const;
+  absl::Status CheckFloorOfJoin() const;
+  base::Task<absl::Status> RaiseDeadMembers();
+  std::string DescribeWait() const;
+
   // upgrade.cc: one of the first release.
   void StartUpgrade();
   base::Task<absl::Status> Upgrade();
@@ -190,6 +205,8 @@ class Membership {
   CopyCheck copy_check_;
   Metadata::Ptr last_seen_;                                        // by NoteNewAddresses
   absl::btree_map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when
+  const bool migrates_ =
+      local_.of_first_release || (IsMember() && metadata().FormatLevel() < Floor());
   bool founding_ = false;
   bool goes_by_log_;  // false while it is upgraded: it goes by what it had
   std::optional<base::MonotonicTime> leading_since_;  // upgrade.cc

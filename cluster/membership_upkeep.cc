@@ -25,7 +25,7 @@ constexpr absl::Duration kVoterAwayMax = absl::Minutes(5);
 // Returns the dead node that `id` replaces, if that replacement is not forced and can still be.
 std::optional<ring::NodeId> ReplacedUnforced(const Metadata& now, const ring::NodeId& id) {
   const auto self = now.members.find(id);
-  if (self == now.members.end() || now.FormatLevel() < kRecoveryLevel) return std::nullopt;
+  if (self == now.members.end()) return std::nullopt;
   if (const auto turn = now.turns.find(id); turn != now.turns.end())
     return turn->second.forced ? std::nullopt : turn->second.replaces;
   for (const auto& [other, member] : now.members) {

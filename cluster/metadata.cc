@@ -9,6 +9,7 @@
 #include "cluster/ring_outcomes.h"
 #include "cluster/system_replication.h"
 #include "data/schema/type_history.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -75,7 +76,8 @@ absl::Status Put(const SetAccess& set, Metadata* next) { return PutAccess(set, n
 absl::Status Put(const SetMasterKey& set, Metadata* next) { return PutMasterKey(set, next); }
 
 absl::Status Put(const SetBackups& set, Metadata* next) {
-  if (next->FormatLevel() < kBackupsLevel) return Refused("finish the rolling upgrade first");
+  if (!feature::kBackups.WasOnAt(next->FormatLevel()))
+    return Refused("finish the rolling upgrade first");
   if (next->backups != set.seen) return absl::AbortedError("the backup schedule has changed since");
   next->backups = set.next;
   return absl::OkStatus();
@@ -100,7 +102,7 @@ absl::Status Put(const Return& back, Metadata* next) {
 void MergeSchema(const data::Schema& schema, Metadata* next) {
   auto merged = std::make_shared<const data::Schema>(next->schema->Merge(schema));
   if (merged->digest() == next->schema->digest()) return;
-  if (next->FormatLevel() >= data::kTypeHistoryLevel)
+  if (feature::kTypeHistory.WasOnAt(next->FormatLevel()))
     next->type_history =
         data::TypeHistory::Next(next->type_history, *next->schema, *merged, next->epoch);
   next->schema = std::move(merged);
@@ -136,6 +138,10 @@ absl::Status CheckAddress(const Metadata& now, const ring::NodeInfo& node,
   return absl::OkStatus();
 }
 
+constinit const uint32_t kFormatLevel = feature::kNewestLevel;
+
+bool Metadata::HasTurns() const { return feature::kTurns.WasOnAt(FormatLevel()); }
+
 uint32_t Metadata::FormatLevel() const {
   if (members.empty()) return 0;
   uint32_t lowest = members.begin()->second.format_level;
@@ -166,7 +172,7 @@ bool Metadata::IsToJoin(const ring::NodeId& id) const {
 // What is given up with a forced change is not to be given up of others.
 bool Metadata::TakesMore() const {
   return ring_change.has_value() && !ring_change->switched && !ring_change->forced &&
-         ring_change->rebuilds.empty() && FormatLevel() >= kSideBySideLevel;
+         ring_change->rebuilds.empty() && feature::kSideBySide.WasOnAt(FormatLevel());
 }
 
 bool Metadata::TakesNodes() const {
@@ -186,14 +192,14 @@ Applied Apply(const Metadata& now, uint64_t index, const Change& change) {
   if (verdict.ok())
     verdict = std::visit([&next](const auto& what) { return Put(what, next.get()); }, change);
   if (!verdict.ok()) return {Skip(now, index), std::move(verdict)};
-  if (next->FormatLevel() >= kRecoveryLevel) {
+  if (feature::kRecovery.WasOnAt(next->FormatLevel())) {
     AdaptSystemKeyspacesToPlan(next.get());
     RecordAcquisitions(now, next.get());
     ForgetWhatIsResolved(next.get());
   }
   const std::optional<RingChange> running = next->ring_change;
   AdvanceRingChange(next.get());
-  if (next->FormatLevel() >= kRecoveryLevel) AdaptSystemKeyspacesAtRest(next.get());
+  if (feature::kRecovery.WasOnAt(next->FormatLevel())) AdaptSystemKeyspacesAtRest(next.get());
   absl::erase_if(next->weights,
                  [&next](const auto& of) { return !next->members.contains(of.first); });
   FitAccessToMembers(next.get());

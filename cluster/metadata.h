@@ -44,16 +44,8 @@ namespace tholos::cluster {
 // when every node of the cluster knows it (Metadata::FormatLevel), so nodes can be upgraded one after
 // another; from then on a program that does not know it is refused.
 //
-// format_level.cc has the value and lists the levels. The constant of a new level belongs beside the code
-// that tests for it, so that adding one rebuilds little.
+// It is feature::kNewestLevel. This header does not include ring/features.h, so that a new feature rebuilds little.
 extern const uint32_t kFormatLevel;
-inline constexpr uint32_t kRingChangesLevel = 2;
-inline constexpr uint32_t kTurnsLevel = 3;
-inline constexpr uint32_t kSideBySideLevel = 4;
-inline constexpr uint32_t kMovesLevel = 5;
-// Acquisitions are recorded, system keyspaces follow the ring, and a running change takes in dead nodes.
-inline constexpr uint32_t kRecoveryLevel = ring::kGenerationsLevel;
-inline constexpr uint32_t kBackupsLevel = 8;
 
 struct Member {
   ring::NodeInfo node;
@@ -146,7 +138,7 @@ struct Metadata {
   std::shared_ptr<const data::TypeHistory> type_history;
   StoredSettings settings;
   absl::btree_map<ring::NodeId, NodeWeight> weights;  // of the members that were given one
-  // The oldest comes first. Snapshots have them only from kIntentLevel on, so nodes may differ in earlier ones.
+  // The oldest comes first. Snapshots have them only from level 13 on, so nodes may differ in earlier ones.
   std::vector<RingOutcome> outcomes;
   RoleBook::Ptr roles = RoleBook::Empty();
   // What each member must demand of clients. It is empty until one demands anything.
@@ -168,7 +160,7 @@ struct Metadata {
   // The running change removes or replaces this member, which will never be back.
   bool RemovesAsDead(const ring::NodeId& id) const;
   // Nodes that join and leave wait for their turns, if all programs know how.
-  bool HasTurns() const { return FormatLevel() >= kTurnsLevel; }
+  bool HasTurns() const;
   // The change that is under way may take in others (RingChange).
   bool TakesMore() const;
   // And it is about keyspaces alone, so nodes may come into it (Admit).
@@ -309,7 +301,6 @@ struct SetAccess {
   Access access = Access::kOpen;
   std::optional<ring::NodeId> node;
 };
-inline constexpr uint32_t kMasterKeysLevel = 14;
 // With a key, new nodes need that one from now on. Without, they need none.
 struct SetMasterKey {
   std::optional<uint64_t> key;
@@ -353,7 +344,7 @@ absl::Status PutMove(const Move& move, Metadata* next);
 absl::Status PutRebuild(const Rebuild& rebuild, Metadata* next);
 absl::Status PutPreempt(const Preempt& preempt, Metadata* next);
 absl::Status PutExcuse(const Excuse& excuse, Metadata* next);
-// What Apply does for roles (metadata_roles.cc). The first refuses their entries below kRolesLevel.
+// What Apply does for roles (metadata_roles.cc). The first refuses their entries below level 14.
 absl::Status CheckRolesLevel(const Metadata& now, const Change& change);
 absl::Status PutRoles(const ChangeRoles& change, Metadata* next);
 void FollowSchemaWithRoles(const data::Schema& before, const RoleEdits& grants, Metadata* next);

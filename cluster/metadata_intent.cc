@@ -5,6 +5,7 @@
 #include "base/status_macros.h"
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -45,7 +46,7 @@ bool NeedsIntentLevel(const Change& change) {
 }
 
 absl::Status CheckIntentLevel(const Metadata& now) {
-  if (now.FormatLevel() >= kIntentLevel) return absl::OkStatus();
+  if (feature::kIntent.WasOnAt(now.FormatLevel())) return absl::OkStatus();
   return Refused("this needs release 0.6 on all nodes, and a final upgrade (`tholos upgrade`)");
 }
 

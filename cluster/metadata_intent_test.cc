@@ -2,6 +2,7 @@
 #include "cluster/redundancy.h"
 #include "cluster/testing_turns.h"
 #include "gmock/gmock.h"
+#include "ring/features.h"
 
 namespace tholos::cluster::turns {
 namespace {
@@ -55,7 +56,7 @@ TEST(StoredSettings, AreKeptWithTheirResetsAndARepeatedEntryUndoesNothing) {
 
 TEST(Intent, IsNeitherTakenNorWrittenBeforeItsLevel) {
   Member member = MemberAt(1);
-  member.format_level = kIntentLevel - 1;
+  member.format_level = feature::kIntent.level - 1;
   const Metadata::Ptr old = Apply(Metadata(), 1, Found{"test", {member}, {}}).next;
   for (const Change& change : std::vector<Change>{
            StoreSettings{0, {{"a", "1"}}}, SetWeight{1, Id(1), 2000}, GiveWay{},

@@ -4,12 +4,13 @@
 #include "base/needs_operator.h"
 #include "base/strings.h"
 #include "cluster/metadata.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 
 absl::Status PutMasterKey(const SetMasterKey& set, Metadata* next) {
   constexpr size_t kMasterKeysMax = 256;
-  if (next->FormatLevel() < kMasterKeysLevel)
+  if (!feature::kMasterKeys.WasOnAt(next->FormatLevel()))
     return absl::FailedPreconditionError("that needs the upgrade to be final");
   std::vector<uint64_t>& keys = next->master_keys;
   if (keys.empty()) next->encrypted_micros = set.micros;

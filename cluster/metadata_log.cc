@@ -48,7 +48,7 @@ base::Task<absl::StatusOr<std::unique_ptr<MetadataLog>>> MetadataLog::Open(raft:
   std::unique_ptr<MetadataLog> opened(new MetadataLog(deps.random));
   THOLOS_CO_ASSIGN_OR_RETURN(opened->log_, co_await raft::ReplicatedLog::Open(
                                                std::move(options), std::move(deps), *opened));
-  opened->cluster_id_.Set(opened->log_->id(), opened->metadata_->FormatLevel());
+  opened->cluster_id_.Set(opened->log_->id());
   co_return std::move(opened);
 }
 
@@ -133,7 +133,7 @@ void MetadataLog::Take(Metadata::Ptr next) {
         << "the format level goes back at epoch " << next->epoch;
   }
   metadata_ = std::move(next);
-  if (log_ != nullptr) cluster_id_.Set(log_->id(), metadata_->FormatLevel());
+  if (log_ != nullptr) cluster_id_.Set(log_->id());
   if (metadata_->epoch == 0) value_hashes_.clear();
   if (value_hashes_.size() >= kValueHashesMax) value_hashes_.erase(value_hashes_.begin());
   value_hashes_[metadata_->epoch] = HashOfValue(*metadata_);

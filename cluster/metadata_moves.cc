@@ -8,13 +8,14 @@
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
 #include "cluster/token_coding.h"
+#include "ring/features.h"
 #include "ring/transfers.h"
 
 namespace tholos::cluster {
 namespace {
 
 absl::Status CheckMayMove(const Metadata& now, const ring::NodeId& id) {
-  if (now.FormatLevel() < kMovesLevel)
+  if (!feature::kMoves.WasOnAt(now.FormatLevel()))
     return Refused("nodes of an older release are in the cluster");
   const auto member = now.members.find(id);
   if (member == now.members.end())

@@ -3,6 +3,7 @@
 #include "cluster/testing_turns.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -57,7 +58,7 @@ TEST(MetadataMoves, WhichTokensAreRefused) {
 
 TEST(MetadataMoves, NeitherWhileAProgramDoesNotKnowThem) {
   Member old = MemberAt(1);
-  old.format_level = kSideBySideLevel;
+  old.format_level = feature::kSideBySide.level;
   const Metadata::Ptr now = Apply(Metadata(), 1, Found{"test", {old, MemberAt(2)}, {}}).next;
   for (const Change& change : {Change(Move{1, {{Id(2), {7}}}}), Change(Rebuild{Id(2)})})
     EXPECT_THAT(std::string(Apply(*now, 2, change).verdict.message()), HasSubstr("older release"));

@@ -14,6 +14,7 @@
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
 #include "cluster/system_replication.h"
+#include "ring/features.h"
 #include "ring/transfers.h"
 
 namespace tholos::cluster {
@@ -28,7 +29,7 @@ void RestartRingChange(Metadata* next) {
     const bool rebuilt = change.rebuilds.contains(id) && change.received.contains(id);
     if (change.MovesOrRebuilds(id) && !rebuilt) next->cancelled.insert(id);
   }
-  if (next->FormatLevel() >= kIntentLevel) change.first_began = change.id();
+  if (feature::kIntent.WasOnAt(next->FormatLevel())) change.first_began = change.id();
   change.tokens_after.clear();
   change.weights_after.clear();
   change.rebuilds.clear();
@@ -76,7 +77,7 @@ absl::Status RemoveJoiningNode(const Leave& leave, Metadata* next) {
 }
 
 absl::Status CheckRecoveryLevel(const Metadata& now) {
-  if (now.FormatLevel() >= kRecoveryLevel) return absl::OkStatus();
+  if (feature::kRecovery.WasOnAt(now.FormatLevel())) return absl::OkStatus();
   return Refused("nodes of an older release are in the cluster");
 }
 
@@ -147,7 +148,7 @@ std::optional<absl::btree_set<std::string>> KeyspacesLeftUnstreamed(const Metada
                                                                     const ring::ClusterState& state,
                                                                     const ring::NodeId& node) {
   const auto member = now.members.find(node);
-  if (now.FormatLevel() < kRecoveryLevel || !now.ring_change.has_value() ||
+  if (!feature::kRecovery.WasOnAt(now.FormatLevel()) || !now.ring_change.has_value() ||
       now.ring_change->switched || now.ring_change->MovesOrRebuilds(node) ||
       member == now.members.end() || member->second.node.status != NodeStatus::kNormal) {
     return std::nullopt;

@@ -8,6 +8,7 @@
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
 #include "cluster/system_replication.h"
+#include "ring/features.h"
 #include "ring/transfers.h"
 
 namespace tholos::cluster {
@@ -54,7 +55,7 @@ absl::Status AnotherIsUnderWay(const Metadata& now) {
 
 absl::Status CheckQuiet(const Metadata& now) {
   if (!now.founded()) return Refused("there is no cluster yet");
-  if (now.FormatLevel() < kRingChangesLevel)
+  if (!feature::kRingChanges.WasOnAt(now.FormatLevel()))
     return Refused("the ring cannot change while nodes of an older release are in it");
   return now.ring_change.has_value() ? AnotherIsUnderWay(now) : absl::OkStatus();
 }
@@ -121,7 +122,8 @@ std::string DescribeMoves(const Metadata& now, const RingChange& change) {
   DescribeMovesAndRebuilds(now, change, &parts);
   for (const auto& [name, replication] : change.replication_before) keyspaces.push_back(name);
   // It goes without saying that system keyspaces follow the nodes.
-  if (!parts.empty() && now.FormatLevel() >= kRecoveryLevel) std::erase_if(keyspaces, FollowsRing);
+  if (!parts.empty() && feature::kRecovery.WasOnAt(now.FormatLevel()))
+    std::erase_if(keyspaces, FollowsRing);
   if (!keyspaces.empty()) {
     parts.push_back(base::StrCat(
         keyspaces.size() == 1 ? "keyspace " : "keyspaces ", absl::StrJoin(keyspaces, ", "),
@@ -145,7 +147,7 @@ std::string KeyspaceThatLacks(const Metadata& next) {
   for (const data::KeyspaceSchema* keyspace : next.schema->keyspaces()) {
     const auto strategy = ring::ReplicationStrategy::Parse(keyspace->replication);
     if (!strategy.ok()) continue;
-    if (FollowsRing(keyspace->name) && next.FormatLevel() >= kRecoveryLevel) continue;
+    if (FollowsRing(keyspace->name) && feature::kRecovery.WasOnAt(next.FormatLevel())) continue;
     const bool simple = strategy->kind == ring::ReplicationStrategy::Kind::kSimple;
     for (const auto& [group, counts] : nodes) {
       if (simple != group.empty()) continue;
@@ -177,7 +179,7 @@ ring::ClusterState::Ptr Metadata::State() const {
 absl::Status PutJoin(const Join& join, Metadata* next) {
   if (join.in_turn) return PutJoinInTurn(join, next);
   Member member = join.member;
-  if (next->FormatLevel() < kRingChangesLevel) {
+  if (!feature::kRingChanges.WasOnAt(next->FormatLevel())) {
     next->members[member.node.id] = std::move(member);
     next->members_epoch = next->epoch;
     return absl::OkStatus();
@@ -206,7 +208,7 @@ absl::Status PutLeave(const Leave& leave, Metadata* next) {
     return Refused(base::StrCat("node ", leave.node.ToString(), " is not a member"));
   ring::NodeInfo& node = member->second.node;
   if (absl::Status status = CheckStays(*next, node); !status.ok()) {
-    const bool repeatable = leave.in_turn && next->FormatLevel() >= kRecoveryLevel;
+    const bool repeatable = leave.in_turn && feature::kRecovery.WasOnAt(next->FormatLevel());
     return repeatable ? PutRepeatedLeave(leave, next) : status;
   }
   const auto staying =
@@ -294,7 +296,8 @@ static absl::Status CheckReplicasAreComplete(const Metadata& before, const Metad
 
 absl::Status PutReplication(const Metadata& before, Metadata* next) {
   auto changed = ReplicationChanged(*before.schema, *next->schema);
-  if (changed.empty() || next->FormatLevel() < kRingChangesLevel) return absl::OkStatus();
+  if (changed.empty() || !feature::kRingChanges.WasOnAt(next->FormatLevel()))
+    return absl::OkStatus();
   for (const auto& [name, replication] : changed) {
     if (absl::Status status = CheckReplicasAreComplete(before, *next, name); !status.ok())
       return status;
@@ -330,7 +333,7 @@ void AdvanceRingChange(Metadata* next) {
   // With more replicas than before, a quorum of the new set need not meet a quorum of the old one. Writes
   // must reach both until no node reads by the old replication, even if no replica leaves.
   const bool grown = !change.replication_before.empty() && !change.received.empty();
-  if (grown && next->FormatLevel() >= kRecoveryLevel) return;
+  if (grown && feature::kRecovery.WasOnAt(next->FormatLevel())) return;
   // Nobody is left who could be read by the old ring, and not be written to.
   if (ring::Receivers(*next->State()).empty()) End(NodeStatus::kLeaving, next);
 }

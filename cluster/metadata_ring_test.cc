@@ -3,6 +3,7 @@
 #include "cluster/testing_cluster.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -211,7 +212,7 @@ TEST(MetadataRing, KeyspacesChangeSideBySide) {
 
 TEST(MetadataRing, KeyspacesChangeInTurnWhileAProgramDoesNotKnowBetter) {
   Member old = MemberAt(1);
-  old.format_level = kTurnsLevel;
+  old.format_level = feature::kTurns.level;
   Ring ring(WithTwoKeyspaces(), {old, MemberAt(2), MemberAt(3)});
   ASSERT_TRUE(ring.Alter("ks", 2).ok());
   const absl::Status meanwhile = ring.Alter("other", 2);

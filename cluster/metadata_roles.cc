@@ -6,12 +6,13 @@
 #include "base/strings.h"
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
 
 absl::Status CheckRolesLevel(const Metadata& now) {
-  if (now.FormatLevel() >= kRolesLevel) return absl::OkStatus();
+  if (feature::kRoles.WasOnAt(now.FormatLevel())) return absl::OkStatus();
   return Refused("this needs release 0.7 on all nodes, and a final upgrade (`tholos upgrade`)");
 }
 

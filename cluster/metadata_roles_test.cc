@@ -1,6 +1,7 @@
 #include "cluster/metadata.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -43,7 +44,7 @@ class RolesOfMetadata : public testing::Test {
 };
 
 TEST_F(RolesOfMetadata, NothingOfThemIsWrittenBeforeTheUpgradeIsFinal) {
-  Begin(kRolesLevel - 1);
+  Begin(feature::kRoles.level - 1);
   EXPECT_TRUE(absl::IsFailedPrecondition(Edit({PutRole{"a", {}}})));
   EXPECT_TRUE(absl::IsFailedPrecondition(Put(SetAccess{Access::kPasswords, Id(1)})));
 }

@@ -2,6 +2,7 @@
 #include "cluster/testing_turns.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 #include "ring/transfers.h"
 
 namespace tholos::cluster {
@@ -162,7 +163,7 @@ TEST(MetadataTurns, AllWhoWaitAreCancelledTogether) {
 
 TEST(MetadataTurns, WhileNodesOfAnOlderReleaseAreInItThereAreNoTurns) {
   Member old = MemberAt(1);
-  old.format_level = kRingChangesLevel;
+  old.format_level = feature::kRingChanges.level;
   const Metadata now =
       *Apply(Metadata(), 1, Found{"test", {old, MemberAt(2)}, data::Schema()}).next;
   EXPECT_FALSE(now.HasTurns());

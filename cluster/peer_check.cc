@@ -141,7 +141,7 @@ PeerCheck::OtherCluster& PeerCheck::Remembered(const base::Uuid& log) {
   return other_clusters_[log];
 }
 
-// Below kRolesLevel, a node that asks for passwords creates system_auth by itself, before any client has come.
+// Below level 14, a node that asks for passwords creates system_auth by itself, before any client has come.
 bool PeerCheck::HasUserKeyspaces(const Metadata& metadata) const {
   return std::ranges::any_of(metadata.schema->keyspaces(), [this](const auto* keyspace) {
     return keyspace->name != "system_auth" &&

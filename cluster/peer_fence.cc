@@ -23,7 +23,6 @@ bool IsFenced(rpc::Verb verb) {
     case rpc::kPingVerb:
     case rpc::kIdentifyVerb:
     case rpc::kFindDuplicateVerb:
-    case Verb::kMissedWrites:
     case rpc::kProgressVerb:
     // Gossip checks the sender's host id, and the metadata log checks its log id.
     case Verb::kGossipSyn:

@@ -46,7 +46,6 @@ class PeerFence final : public rpc::Transport {
 
   void OnEpoch(rpc::EpochListener listener) override { inner_.OnEpoch(std::move(listener)); }
   void SetEpoch(uint64_t epoch) override { inner_.SetEpoch(epoch); }
-  void SendOwners(bool on) override { inner_.SendOwners(on); }
   base::Task<absl::Status> Start() override { return inner_.Start(); }
   base::Task<void> Stop() override { return inner_.Stop(); }
   base::Task<absl::StatusOr<std::string>> Call(rpc::Outgoing message,

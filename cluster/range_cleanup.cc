@@ -64,9 +64,8 @@ bool RangeCleanup::HasSameRing(const Metadata& other) const {
 
 RangeCleanup::Ownership RangeCleanup::OwnershipIn(const Metadata& metadata) const {
   Ownership ownership;
-  // A node that has left keeps its files. At level 1 ranges change hands without being streamed.
-  if (!metadata.members.contains(self_) || metadata.FormatLevel() < kRingChangesLevel)
-    return ownership;
+  // A node that has left keeps its files.
+  if (!metadata.members.contains(self_)) return ownership;
   const ring::ClusterState::Ptr state = metadata.State();
   for (const data::KeyspaceSchema* keyspace : metadata.schema->keyspaces()) {
     const auto ranges = state->Ranges(keyspace->name);

@@ -43,7 +43,6 @@ base::Task<Move> RingMover::EvenOut(Metadata::Ptr now) const {
 }
 
 Move RingMover::WithWeights(const Metadata& now, Move move) const {
-  if (now.FormatLevel() < kIntentLevel) return move;
   std::vector<ring::NodeInfo> nodes = now.Nodes();
   for (ring::NodeInfo& node : nodes)
     if (move.tokens.contains(node.id)) node.tokens = move.tokens.at(node.id);
@@ -66,8 +65,7 @@ Move RingMover::WithWeights(const Metadata& now, Move move) const {
 
 bool RingMover::HasNewWeight(const Metadata& now) const {
   const auto stored = now.weights.find(self());
-  return options_.weight != 0 && now.FormatLevel() >= kIntentLevel &&
-         now.members.contains(self()) &&
+  return options_.weight != 0 && now.members.contains(self()) &&
          (stored == now.weights.end() || stored->second.configured != options_.weight);
 }
 
@@ -111,7 +109,7 @@ base::Task<absl::Status> RingMover::KeepEven() {
   const bool due =
       rests_since.has_value() && deps_.clock.Now() - *rests_since >= options_.balance_after;
   const auto alive = [this](const auto& member) { return deps_.gossiper.IsAlive(member.first); };
-  if (!due || now->tokens_pinned || !now->turns.empty() || now->FormatLevel() < kMovesLevel ||
+  if (!due || now->tokens_pinned || !now->turns.empty() ||
       !std::all_of(now->members.begin(), now->members.end(), alive)) {
     co_return weighed;
   }

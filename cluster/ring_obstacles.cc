@@ -208,7 +208,7 @@ std::optional<Preempt> PreemptionOf(const Metadata& now, const NodeSet& blockers
     if (!turn.dead || !blockers.contains(turn.replaces.value_or(id))) continue;
     if (!turn.replaces.has_value() || !down.contains(id)) preempt.nodes.insert(id);
   }
-  if (preempt.nodes.empty() || now.FormatLevel() < kRecoveryLevel) return std::nullopt;
+  if (preempt.nodes.empty()) return std::nullopt;
   return preempt;
 }
 
@@ -238,7 +238,6 @@ std::optional<WayOut> FindWayOut(const Metadata& now, const NodeSet& down) {
   const auto start = std::make_shared<const Metadata>(now);
   WayOut way{.awaited = FindObstacles(*AfterPreemptions(start, down), down).blockers};
   if (way.awaited.empty()) return std::nullopt;
-  if (now.FormatLevel() < kRecoveryLevel) return way;
   for (const bool forced : {false, true}) {
     if (std::optional<Remedy> removal = FindRemoval(start, way.awaited, down, forced)) {
       way.remedy = *std::move(removal);
@@ -269,9 +268,7 @@ absl::btree_map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const 
   }
   for (const ring::NodeId& id : eligible) {
     if (now.IsToJoin(id)) continue;
-    Remedy remedy{.verb = Verb::kCancel, .nodes = {id}};
-    if (now.FormatLevel() >= kRecoveryLevel)
-      remedy = {down.contains(id) ? Verb::kRemove : Verb::kDecommission, {id}, /*forced=*/true};
+    Remedy remedy{down.contains(id) ? Verb::kRemove : Verb::kDecommission, {id}, /*forced=*/true};
     waits[id] = {base::StrCat("there would be fewer nodes than keyspace ", keyspace,
                               " has replicas. Lower its replication"),
                  std::move(remedy)};

@@ -82,9 +82,7 @@ absl::btree_map<ring::NodeId, std::string> RingMover::Waits(const Metadata& now)
   for (const ring::NodeId& id : diagnosis.down) {
     if (now.members.at(id).node.status != ring::NodeStatus::kLeaving || now.RemovesAsDead(id))
       continue;
-    waits[id] = now.FormatLevel() < kRecoveryLevel
-                    ? "it cannot be reached"
-                    : TextOf(now, WayOut{{id}, {.verb = Remedy::Verb::kRemove, .nodes = {id}}});
+    waits[id] = TextOf(now, WayOut{{id}, {.verb = Remedy::Verb::kRemove, .nodes = {id}}});
   }
   if (diagnosis.way_out.has_value()) {
     for (const ring::NodeId& id : diagnosis.way_out->awaited)
@@ -180,7 +178,7 @@ base::Task<void> RingMover::WatchForOutages() {
   if (!now->members.contains(self())) co_return;
   LogWaits(*now);
   NoteWhoIsDead(*now);
-  if (!deps_.cluster.log().log().is_leader() || now->FormatLevel() < kRecoveryLevel) {
+  if (!deps_.cluster.log().log().is_leader()) {
     stall_ = {};
     removal_confirmations_ = 0;
     co_return;

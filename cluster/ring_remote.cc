@@ -35,10 +35,9 @@ bool RingMover::PlanRemote(const Metadata& now, const ring::ClusterState& state,
     return avoided_.contains({node, table});
   };
   const ring::TokenReplicas& replicas = ring::ReplicasOf(state, transfer);
-  if (now.FormatLevel() < rpc::kDatacentersLevel || now.ring_change->forced ||
-      !now.unstreamed.empty() || transfer.keyspace == kExpendableKeyspace ||
-      std::ranges::all_of(sources, is_near) || std::ranges::any_of(sources, is_damaged) ||
-      std::ranges::count(replicas.pending, self()) == 0)
+  if (now.ring_change->forced || !now.unstreamed.empty() ||
+      transfer.keyspace == kExpendableKeyspace || std::ranges::all_of(sources, is_near) ||
+      std::ranges::any_of(sources, is_damaged) || std::ranges::count(replicas.pending, self()) == 0)
     return false;
   const std::vector<data::TokenRange> left = moved_.Left({}, table, {transfer.range});
   if (left.empty()) return true;
@@ -71,10 +70,9 @@ bool RingMover::CanCompare(const Metadata& now, const ring::ClusterState& state,
            !state.transition().rebuilds.contains(node) && !avoided_.contains({node, table.id});
   };
   // Repair leaves Paxos state alone.
-  return now.FormatLevel() >= rpc::kDatacentersLevel && now.unstreamed.empty() &&
-         transfer.keyspace != kExpendableKeyspace && table.name != replica::kDecisionsTable &&
-         std::ranges::count(replicas, self()) > 0 && std::ranges::all_of(replicas, takes_part) &&
-         !options_.faults.Has("held_ranges_streamed");
+  return now.unstreamed.empty() && transfer.keyspace != kExpendableKeyspace &&
+         table.name != replica::kDecisionsTable && std::ranges::count(replicas, self()) > 0 &&
+         std::ranges::all_of(replicas, takes_part) && !options_.faults.Has("held_ranges_streamed");
 }
 
 // After an error, the piece's source is the one that has failed.

@@ -64,7 +64,7 @@ std::vector<ring::NodeId> RingMover::RestoringNodes(const Metadata& now) const {
 // A leaving node that is down is not waited for: its hints are lost, as those of any dead machine are.
 base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
   const Metadata::Ptr now = deps_.cluster.metadata();
-  if (now->FormatLevel() < ring::kGenerationsLevel || !options_.has_transferred) co_return true;
+  if (!options_.has_transferred) co_return true;
   for (const auto& [id, member] : now->members) {
     if (member.node.status != ring::NodeStatus::kLeaving || !deps_.gossiper.IsReachable(id))
       continue;

@@ -23,7 +23,7 @@
 
 namespace tholos::cluster {
 
-// Its tables show the book. Below kRolesLevel they store it.
+// Its tables show the book. Below level 14 they store it.
 inline constexpr char kRolesKeyspace[] = "system_auth";
 
 struct ServiceLevel {

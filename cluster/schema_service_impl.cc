@@ -104,8 +104,7 @@ base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
   while (true) {
     const Metadata::Ptr now = deps_.log.metadata();
     auto next = change(*now->schema, deps_.clock.WallMicros());
-    if (next.ok() && now->FormatLevel() >= data::kViewsLevel)
-      next = data::WithViewsInStep(*next, deps_.clock.WallMicros());
+    if (next.ok()) next = data::WithViewsInStep(*next, deps_.clock.WallMicros());
     if (next.ok()) {
       *truncated = TruncatedKeyspaces(*now->schema, *next);
       const std::vector<std::string> recreated = KeyspacesOfRecreatedTables(*now->schema, *next);

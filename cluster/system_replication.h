@@ -1,4 +1,4 @@
-// The replication of system_traces follows the ring. So does that of system_auth, which is stored only below kRolesLevel.
+// The replication of system_traces follows the ring. So does that of system_auth, which is stored only below level 14.
 //
 //   keyspace         replicas in each datacenter
 //   system_auth      3

@@ -4,6 +4,7 @@
 #include "cluster/testing_system_keyspaces.h"
 #include "cluster/testing_turns.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 
 namespace tholos::cluster {
 namespace {
@@ -82,7 +83,7 @@ TEST(SystemReplication, AnOperatorCanRaiseAFactorButNotLowerIt) {
 
 TEST(SystemReplication, WaitsUntilAllNodesAreUpgraded) {
   Member old = turns::MemberAt(1);
-  old.format_level = kMovesLevel;
+  old.format_level = feature::kMoves.level;
   Member far = turns::MemberAt(4);
   far.node.datacenter = "dc2";
   const std::vector<Member> members = {old, turns::MemberAt(2), turns::MemberAt(3), far};

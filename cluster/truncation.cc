@@ -66,13 +66,6 @@ std::string KeyspaceLeftBehind(const ring::ClusterState& state,
 absl::Status CheckTruncation(const Metadata& now, const std::vector<std::string>& keyspaces,
                              const absl::flat_hash_set<ring::NodeId>& down) {
   if (keyspaces.empty()) return absl::OkStatus();
-  for (const auto& [id, member] : now.members) {
-    if (member.format_level >= ring::kGenerationsLevel) continue;
-    return base::MakeRequestError(
-        {.kind = base::RequestErrorKind::kTruncate},
-        base::StrCat("nothing was truncated: node ", member.node.internode.ToString(),
-                     " runs an earlier release. Finish the rolling upgrade first"));
-  }
   return CheckNoQuorumIsDown(now, keyspaces, down, "nothing was truncated");
 }
 

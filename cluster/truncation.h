@@ -28,8 +28,7 @@ std::string KeyspaceLeftBehind(const ring::ClusterState& state,
                                const std::vector<std::string>& keyspaces,
                                const absl::flat_hash_set<ring::NodeId>& nodes);
 
-// OK if tables of `keyspaces` may be truncated while `down` cannot be reached. kTruncate during a
-// rolling upgrade, kUnavailable if `down` are a quorum.
+// OK if tables of `keyspaces` may be truncated while `down` cannot be reached. kUnavailable if `down` are a quorum.
 absl::Status CheckTruncation(const Metadata& now, const std::vector<std::string>& keyspaces,
                              const absl::flat_hash_set<ring::NodeId>& down);
 // The same for tables that are created again. kUnavailable if `down` are a quorum.

@@ -1,5 +1,5 @@
-// From the first release, which had no metadata log, into the log: the nodes do it by themselves, while
-// they serve reads and writes by what each of them knew. Changes of the schema wait for it.
+// From the first release, which had no metadata log, into the log: the nodes do it by themselves, before
+// they serve (floor.cc).
 //
 //   1. each node asks all that it knew. Has one of them the log: it takes it, from 4 on
 //   2. else all begin the same log: the same id, made of the cluster's name, and the same first voters,

@@ -66,8 +66,6 @@ tholos_module(coordinator
     read/search_frontier.cc
     read/split_update.cc
     read/table_policy.cc
-    repair/missed_writes.cc
-    repair/range_repair.cc
     replica_client.cc
     replica_plan.cc
     replica_queue.cc
@@ -131,8 +129,6 @@ tholos_module(coordinator
     read/resolve_test.cc
     read/split_update_test.cc
     read/table_policy_test.cc
-    repair/missed_writes_test.cc
-    repair/range_repair_test.cc
     replica_plan_test.cc
     replica_queue_test.cc
     replica_queues_test.cc

@@ -85,7 +85,7 @@ absl::StatusOr<ReplicaPlan> PlanReplicas(ClusterView& cluster, const ring::Clust
   if (!plan.ok()) return plan;
   plan->epoch = state.epoch();
   plan->local_serial = level == ConsistencyLevel::kLocalSerial && state.datacenters().size() > 1 &&
-                       state.transition().format_level >= rpc::kDatacentersLevel &&
+
                        std::ranges::all_of(plan->targets, [&](const auto& target) {
                          return target.datacenter == plan->own_datacenter;
                        });

@@ -13,7 +13,6 @@
 #include "coordinator/read/read_indexed.h"
 #include "coordinator/read/read_many.h"
 #include "coordinator/read/scan_request.h"
-#include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
 #include "coordinator/system_schema.h"
 #include "coordinator/transaction/transaction.h"
@@ -110,7 +109,6 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
 
 void ClusterCoordinator::RegisterWith(rpc::Transport& transport, replica::Service& own) {
   acceptor_.RegisterWith(transport);
-  TellMissedWrites(transport, *repairs_);
   batchlog_->RegisterWith(transport);
   transfer_service_->RegisterWith(transport);
   forwarder_.RegisterWith(transport, own);
@@ -294,7 +292,7 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand 
 
 base::Task<ReadPages> ClusterCoordinator::ReadMany(std::vector<KeyRead> reads,
                                                    RequestOptions options) {
-  if (reads.empty() || IsView(reads[0].command.table) || !CanBatchReads(Here().context, options))
+  if (reads.empty() || IsView(reads[0].command.table) || !CanBatchReads(options))
     return Coordinator::ReadMany(std::move(reads), std::move(options));
   return ReadInBatches(Here().context, std::move(reads), std::move(options));
 }

@@ -27,7 +27,6 @@ tholos_module(cql
     analysis/selector_analysis.cc
     analysis/wildcard_pattern.cc
     ast_print.cc
-    ast_print_roles.cc
     auth/authenticator.cc
     auth/hide_password.cc
     auth/login_pace.cc
@@ -158,7 +157,6 @@ tholos_module(cql
     statistics/records.cc
     statistics/shard_statistics.cc
     system/cluster_views.cc
-    ast_print_transaction.cc
     ast_print_view.cc
     parser_transaction.cc
     parser_workloads.cc
@@ -213,6 +211,8 @@ tholos_module(cql
     transaction/transaction_test.cc
     effects_test.cc
     repeatable_values_test.cc
+    testing/ast_print_roles.cc
+    testing/ast_print_transaction.cc
     testing/memory_node.cc
   TEST_DEPS base_sim)
 
@@ -237,5 +237,6 @@ if(THOLOS_TESTS AND benchmark_FOUND)
   target_link_libraries(cql_bench PRIVATE tholos_cql tholos_base_sim benchmark::benchmark)
 endif()
 
-tholos_fuzzer(cql_parser_fuzz SOURCES parser_fuzz.cc LIBS tholos_cql)
+tholos_fuzzer(cql_parser_fuzz SOURCES parser_fuzz.cc testing/ast_print_roles.cc testing/ast_print_transaction.cc LIBS tholos_cql)
 tholos_fuzzer(cql_frame_fuzz SOURCES protocol/frame_fuzz.cc LIBS tholos_cql)
+target_link_libraries(tholos_cql PRIVATE $<BUILD_LOCAL_INTERFACE:Boost::headers>)

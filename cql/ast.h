@@ -450,7 +450,6 @@ struct TransactionStatement : Node {
 
   friend bool operator==(const TransactionStatement&, const TransactionStatement&) = default;
 };
-std::string TransactionToCql(const TransactionStatement& transaction);
 
 // CREATE, ALTER or DROP MATERIALIZED VIEW.
 struct ViewStatement : Node {
@@ -477,10 +476,18 @@ using Statement =
 
 // ---- printing ----
 
+using PrintableStatement =
+    std::variant<SelectStatement, InsertStatement, UpdateStatement, DeleteStatement, BatchStatement,
+                 UseStatement, CreateKeyspaceStatement, AlterKeyspaceStatement,
+                 DropKeyspaceStatement, CreateTableStatement, AlterTableStatement,
+                 DropTableStatement, CreateIndexStatement, DropIndexStatement, CreateTypeStatement,
+                 AlterTypeStatement, DropTypeStatement, TruncateStatement, DescribeStatement,
+                 ViewStatement, DropRoutineStatement>;
+
 // Canonical CQL: keywords in upper case, single blanks, no comments and no closing semicolon, names
 // quoted only where they have to be. What the parser made prints as a text that parses to an equal
 // tree with equal bind markers.
-std::string ToCql(const Statement& statement);
+std::string ToCql(const PrintableStatement& statement);
 std::string ToCql(const Term& term);
 std::string ToCql(const TypeName& type);
 std::string ToCql(const Relation& relation);

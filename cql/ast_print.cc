@@ -500,7 +500,6 @@ class Printer {
     Print(UpdateParameters{.timeout = node.timeout});
   }
 
-  void Print(const TransactionStatement& node) { Append(TransactionToCql(node)); }
   void Print(const ViewStatement& node) { Append(ViewToCql(node)); }
 
   void Print(const BatchStatement& node) {
@@ -549,12 +548,6 @@ class Printer {
   }
 
   // This overload prints the statements of ast_roles.h.
-  template <typename RoleStatement>
-    requires requires(const RoleStatement& node) { RolesToCql(node); }
-  void Print(const RoleStatement& node) {
-    Append(RolesToCql(node));
-  }
-
   template <typename... Nodes>
   void PrintAny(const std::variant<Nodes...>& node) {
     std::visit([this](const auto& alternative) { this->Print(alternative); }, node);
@@ -665,7 +658,7 @@ std::string_view ToString(Operator op) {
   return "";
 }
 
-std::string ToCql(const Statement& statement) {
+std::string ToCql(const PrintableStatement& statement) {
   Printer printer;
   printer.PrintAny(statement);
   return std::move(printer).Take();

@@ -125,15 +125,4 @@ struct CancelStatement : Node {
   friend bool operator==(const CancelStatement&, const CancelStatement&) = default;
 };
 
-// As ToCql (ast.h).
-std::string RolesToCql(const ServiceLevelStatement& statement);
-std::string RolesToCql(const CancelStatement& statement);
-std::string RolesToCql(const CreateRoleStatement& statement);
-std::string RolesToCql(const AlterRoleStatement& statement);
-std::string RolesToCql(const DropRoleStatement& statement);
-std::string RolesToCql(const GrantRoleStatement& statement);
-std::string RolesToCql(const GrantPermissionsStatement& statement);
-std::string RolesToCql(const ListRolesStatement& statement);
-std::string RolesToCql(const ListPermissionsStatement& statement);
-
 }  // namespace tholos::cql

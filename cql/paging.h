@@ -14,8 +14,6 @@
 //      fixed 64: XXH3 of all before it, with a seed
 //
 // The seed is PagingSeed of the table, so any statement on that table can continue from the position.
-// Release 4c14128 knows only the hash of the statement's text as seed: such states are accepted too,
-// and are sent while a node of that release is in the cluster.
 //
 // The checksum finds damage and a state of another table. It is no signature: a position only skips
 // rows that the statement would otherwise return.
@@ -38,9 +36,6 @@ struct PagingState {
   std::optional<data::Position> after;
   friend bool operator==(const PagingState&, const PagingState&) = default;
 };
-
-// From this format level on, every node accepts states with the PagingSeed.
-inline constexpr uint32_t kPagingSeedLevel = 7;
 
 // Two keys of 64 KiB and the rest.
 inline constexpr size_t kPagingStateBytesMax = 2 * 65536 + 64;

@@ -9,6 +9,7 @@
 
 #include "cql/parser.h"
 #include "cql/script.h"
+#include "cql/testing/ast_print.h"
 
 std::vector<std::string> FuzzSeeds() {
   return {
@@ -68,10 +69,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     return 0;
   }
   if (script.statements.size() + !script.tail.text.empty() != 1) std::abort();
-  const std::string printed = ToCql(parsed->statement);
+  const std::string printed = AnyToCql(parsed->statement);
   const auto again = Parse(printed);
   if (!again.ok()) std::abort();
-  if (ToCql(again->statement) != printed) std::abort();
+  if (AnyToCql(again->statement) != printed) std::abort();
   if (!(again->statement == parsed->statement) || again->markers != parsed->markers) std::abort();
   return 0;
 }

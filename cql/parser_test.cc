@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cql/testing/ast_print.h"
 #include "cql/text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -15,7 +16,7 @@ using ::testing::HasSubstr;
 
 std::string Error(std::string_view text, const ParseOptions& options = {}) {
   const auto parsed = Parse(text, options);
-  if (parsed.ok()) return "parsed: " + ToCql(parsed->statement);
+  if (parsed.ok()) return "parsed: " + AnyToCql(parsed->statement);
   const bool refused =
       std::string_view(parsed.status().message().data(), parsed.status().message().size())
           .find(" is not supported yet") != std::string_view::npos;
@@ -37,7 +38,7 @@ std::string Excess(std::string_view text, const ParseOptions& options = {}) {
 // The canonical text, or the error.
 std::string Canonical(std::string_view text) {
   const auto parsed = Parse(text);
-  return parsed.ok() ? ToCql(parsed->statement) : std::string(parsed.status().message());
+  return parsed.ok() ? AnyToCql(parsed->statement) : std::string(parsed.status().message());
 }
 
 template <typename T>

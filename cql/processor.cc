@@ -132,10 +132,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     info.id = MakePreparedId(keyspace, query, type_revisions);
     info.parameters = (*plan)->parameters();
     info.parameters_id = ParametersDigest(**plan);
-    // Coordinators of release 0.4 honour a request id for fewer writes.
-    constexpr uint32_t kAppliesOnceLevel = 12;
-    info.applies_once =
-        (*plan)->applies_once() && state->transition().format_level >= kAppliesOnceLevel;
+    info.applies_once = (*plan)->applies_once();
     info.splits_by_token = (*plan)->splits_by_token();
     (*plan)->set_parameters_id(info.parameters_id);
     info.result_columns = (*plan)->result_columns();

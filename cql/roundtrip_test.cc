@@ -8,6 +8,7 @@
 #include "base/sim/simulation.h"
 #include "cql/lexer.h"
 #include "cql/parser.h"
+#include "cql/testing/ast_print.h"
 #include "cql/testing/statement_generator.h"
 #include "gtest/gtest.h"
 
@@ -23,10 +24,10 @@ TEST(RoundTrip, RandomTreesReadBack) {
   testing::StatementGenerator generator(seed);
   for (int i = 0; i < 8000; ++i) {
     const Statement statement = generator.AnyStatement();
-    const std::string text = ToCql(statement);
+    const std::string text = AnyToCql(statement);
     const auto parsed = Parse(text);
     ASSERT_TRUE(parsed.ok()) << text << "\n" << parsed.status();
-    ASSERT_EQ(ToCql(parsed->statement), text);
+    ASSERT_EQ(AnyToCql(parsed->statement), text);
     ASSERT_TRUE(parsed->statement == statement) << text;
     for (size_t m = 0; m < parsed->markers.size(); ++m) {
       ASSERT_EQ(parsed->markers[m].index, static_cast<int>(m)) << text;
@@ -59,7 +60,7 @@ TEST(RoundTrip, DamagedTextsFailAtAPlace) {
   testing::StatementGenerator generator(seed);
   int failures = 0;
   for (int i = 0; i < 8000; ++i) {
-    std::string text = ToCql(generator.AnyStatement());
+    std::string text = AnyToCql(generator.AnyStatement());
     for (int damage = 1 + generator.Upto(3); damage > 0; --damage) {
       const size_t at = generator.Upto(static_cast<int>(text.size()) + 1);
       switch (generator.Upto(3)) {
@@ -76,7 +77,7 @@ TEST(RoundTrip, DamagedTextsFailAtAPlace) {
     }
     const auto parsed = Parse(text);
     if (parsed.ok()) {
-      const std::string printed = ToCql(parsed->statement);
+      const std::string printed = AnyToCql(parsed->statement);
       const auto again = Parse(printed);
       ASSERT_TRUE(again.ok()) << text << "\n" << printed;
       ASSERT_TRUE(again->statement == parsed->statement) << text << "\n" << printed;

@@ -148,12 +148,7 @@ void IndexTerms::OfCells(const Row& row, Visit visit) const {
 
 void IndexTerms::OfValue(std::string_view value, Visit visit,
                          std::optional<std::string_view> key) const {
-  const std::string term = Cut(TermOf(analysis_, value, key));
-  visit(term);
-  if (analysis_ != level6_analysis_) {
-    const std::string earlier = Cut(TermOf(level6_analysis_, value, key));
-    if (earlier != term) visit(earlier);
-  }
+  visit(Cut(TermOf(analysis_, value, key)));
   if (has_search_terms()) ForEachSearchTerm(value, like_analysis_, has_trigrams_, visit);
 }
 
@@ -225,13 +220,6 @@ std::vector<std::vector<Slice>> IndexTerms::Like(const LikePattern& pattern) con
   const std::string last = exact ? text : text + '\xFF';
   const Slice terms{Cut(TermOf(TextAnalysis(), text)), Behind(Cut(TermOf(TextAnalysis(), last)))};
   return {std::vector<Slice>{terms}};
-}
-
-IndexTerms IndexTerms::AtLevel6() const {
-  IndexTerms terms = *this;
-  terms.analysis_ = level6_analysis_;
-  terms.has_tokens_ = terms.has_trigrams_ = false;
-  return terms;
 }
 
 std::string AsIpv6(std::string_view address) {

@@ -8,9 +8,7 @@
 // A term is cut behind 1 KiB. What an index finds is therefore tried on the row as well, which it has
 // to be in any case: an index knows all values that some version of a row had.
 //
-// An index with a SASI analyzer or mode may have further terms for LIKE (text/search_terms.h). Every index
-// also has the terms that it had at format level 6, where they differ. In a cluster that is being upgraded, all
-// coordinators query by those, which the replicas of both releases have.
+// An index with a SASI analyzer or mode may have further terms for LIKE (text/search_terms.h).
 #pragma once
 
 #include <optional>
@@ -29,8 +27,6 @@
 namespace tholos::data {
 
 inline constexpr size_t kTermBytesMax = 1024;
-// From this format level on (cluster/metadata.h), every replica has the terms that level 6 lacked.
-inline constexpr uint32_t kSearchTermsLevel = 7;
 
 // A regular value.
 class IndexTerms {
@@ -65,14 +61,11 @@ class IndexTerms {
   // Of an inet column: the terms of the addresses from `first` to `last`, in the order of AsIpv6. Sorted, disjoint.
   std::vector<Slice> Addresses(std::string_view first, std::string_view last) const;
 
-  // Whether the index has terms for a pattern of this kind. They may be newer than format level 6.
+  // Whether the index has terms for a pattern of this kind.
   bool CanFind(LikePattern::Kind kind) const;
   // A row that matches has a term in each of these lists. There is none if the index cannot find the pattern,
   // which went through like_analysis().
   std::vector<std::vector<Slice>> Like(const LikePattern& pattern) const;
-
-  // The same index as a query sees it while some replica is below kSearchTermsLevel.
-  IndexTerms AtLevel6() const;
 
   const TextAnalysis& analysis() const { return analysis_; }
   const TextAnalysis& like_analysis() const { return like_analysis_; }
@@ -96,7 +89,7 @@ class IndexTerms {
   IndexTarget target_;
   DataType type_;  // of what is looked up
   TextAnalysis analysis_;
-  TextAnalysis level6_analysis_;
+  TextAnalysis level6_analysis_;  // Only Identity needs it, so that old files are found.
   TextAnalysis like_analysis_;
   bool has_tokens_ = false;
   bool has_trigrams_ = false;

@@ -35,7 +35,6 @@ struct Position {
   friend bool operator==(const Position&, const Position&) = default;
 };
 
-inline constexpr uint32_t kReadColumnsLevel = 13;
 // The default of ReadCommand::bytes_limit.
 inline constexpr uint64_t kReadBytesDefault = 1 << 20;
 // A read that needs at most this much of a partition sees each write to it whole or not at all.
@@ -64,7 +63,7 @@ struct ReadCommand {
   // If the first row needs more than this and than bytes_max, it is left out (ReadResult::omitted). 0: never. From level 12.
   uint64_t row_bytes_max = 0;
   // The static and regular columns whose values are needed, ascending. Rows are then reduced as KeepColumns says (encoded_row.h),
-  // and must not be written anywhere. Without it, rows are whole. From kReadColumnsLevel.
+  // and must not be written anywhere. Without it, rows are whole.
   using Columns = absl::InlinedVector<ColumnId, 6>;
   std::optional<Columns> columns = std::nullopt;
 

@@ -19,6 +19,7 @@
 #include "encryption/key_file.h"
 #include "node/encryption.h"
 #include "node/memory.h"
+#include "node/migration.h"
 #include "node/node.h"
 #include "node/node_options.h"
 #include "node/raw_values.h"
@@ -136,6 +137,7 @@ absl::Status Database::Impl::Open() {
   options.memory_shared = shares.memory_shared;
   // It owns all tokens, so plain slices are even.
   options.sharding_bits = 0;
+  options.is_embedded = true;
   if (!options_.master_key.empty()) {
     options.keyring = std::make_shared<encryption::Keyring>();
     keyring_ = options.keyring;
@@ -148,12 +150,6 @@ absl::Status Database::Impl::Open() {
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
   watchers_ = std::make_shared<Watchers>(executor_->shard(0), node_->watch());
-  if (node_->cluster()->nodes().size() > 1) {
-    Close();
-    return absl::FailedPreconditionError(
-        options_.directory +
-        " belongs to a cluster of several nodes, which only tholosd can serve");
-  }
   closed_ = false;
   return absl::OkStatus();
 }
@@ -270,8 +266,12 @@ base::Task<absl::StatusOr<watch::Request>> Database::Impl::ToWatchRequest(
 
 absl::StatusOr<std::unique_ptr<Database>> Database::Open(Options options) {
   if (options.directory.empty()) return absl::InvalidArgumentError("no directory is given");
-  auto impl = std::make_unique<Impl>(std::move(options));
-  const absl::Status status = impl->Open();
+  auto impl = std::make_unique<Impl>(options);
+  absl::Status status = impl->Open();
+  if (node::HasMigrated(status)) {
+    impl = std::make_unique<Impl>(std::move(options));
+    status = impl->Open();
+  }
   if (!status.ok()) return status;
   return std::unique_ptr<Database>(new Database(std::move(impl)));
 }

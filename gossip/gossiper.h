@@ -130,8 +130,6 @@ class Gossiper {
   bool IsReachable(const NodeId& id) const { return id == self_ || detector_.IsAlive(id); }
   // It has missed a probe, and has not responded since.
   bool IsSilent(const NodeId& id) const { return silent_.contains(id); }
-  // It has begun an exchange or a probe with this process.
-  bool HasCalled(const NodeId& id) const { return callers_.contains(id); }
   double Phi(const NodeId& id) const;
   // The peer's wall clock minus this node's; nothing if it was not measured. Zero for this node.
   std::optional<absl::Duration> ClockOffset(const NodeId& id) const;
@@ -200,7 +198,6 @@ class Gossiper {
   absl::btree_set<base::Endpoint> exchanging_;  // one exchange at a time with each
   absl::btree_set<NodeId> probing_;
   absl::btree_set<NodeId> silent_;
-  absl::btree_set<NodeId> callers_;
   std::set<std::string> warned_;
   // The newest state that peers have under this node's id and that is not its own, and since when.
   std::pair<int64_t, uint64_t> claim_;

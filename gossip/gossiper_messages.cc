@@ -76,7 +76,6 @@ base::Task<absl::StatusOr<std::string>> Gossiper::HandleSyn(rpc::Incoming incomi
   ack.sender = Self();
   // It can reach this node; can this node reach it?
   const EndpointState* sender = state_.Find(syn->sender.id);
-  if (sender != nullptr) callers_.insert(syn->sender.id);
   if (sender != nullptr && !sender->IsShutdown() && !detector_.IsAlive(syn->sender.id)) {
     StartProbe(syn->sender.id, /*at_once=*/true);
   }
@@ -94,7 +93,6 @@ base::Task<absl::StatusOr<std::string>> Gossiper::HandleAck2(rpc::Incoming incom
 base::Task<absl::StatusOr<std::string>> Gossiper::HandleEcho(rpc::Incoming incoming) {
   const auto echo = DecodeEcho(incoming.body);
   if (!echo.ok()) co_return Malformed(incoming.from, echo.status());
-  if (state_.Find(echo->sender.id) != nullptr) callers_.insert(echo->sender.id);
   co_return Encode(Echo{Self()});
 }
 

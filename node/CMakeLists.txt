@@ -21,6 +21,7 @@ tholos_module(node
     health/stop_check.cc
     node.cc
     operator_hooks.cc
+    part_options.cc
     raw_values.cc
     role_upkeep.cc
     system_views.cc

@@ -49,6 +49,7 @@ struct Config {
   bool replace_forced = false;
   bool auto_replace = false;
   std::string copy_of;
+  std::string migrate_without;
   int shards = 0;  // 0: one a core
   int sharding_ignore_msb = base::Sharding::kDefaultBits;
   // Bytes; 0: not given. DivideMemory (memory.h) fills them in.

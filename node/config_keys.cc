@@ -347,6 +347,7 @@ std::vector<ConfigKey> NodeKeys() {
       Switch("replace_forced", &Config::replace_forced),
       Switch("auto_replace", &Config::auto_replace),
       Text("copy_of", &Config::copy_of),
+      Text("migrate_without", &Config::migrate_without),
       Number("shards", &Config::shards, 0, 256),
       Number("sharding_ignore_msb", &Config::sharding_ignore_msb, 0, base::Sharding::kBitsMax),
       BytesFrom("memory", &Config::memory, kMemoryMin),

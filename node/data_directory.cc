@@ -10,22 +10,18 @@
 #include "coordinator/system_schema.h"
 #include "gossip/gossip_state.h"
 #include "node/node_options.h"
+#include "ring/features.h"
 
 namespace tholos::node {
 namespace {
-
-bool MayStamp(const Node& node) {
-  return node.cluster()->transition().format_level >= cluster::kStampsLevel;
-}
 
 // Writes node.meta in the version of the format level, unless `barred` is that level. It waits if the membership has yet to save the file.
 base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs, std::string directory,
                                             uint32_t* barred) {
   const uint32_t level = node.cluster()->transition().format_level;
-  if (!MayStamp(node) || level == *barred) co_return absl::OkStatus();
+  if (level <= *barred) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto local, co_await cluster::ReadLocalNode(fs, directory));
-  if (!local.has_value() || local->of_first_release ||
-      local->generation != node.gossip().own().generation)
+  if (!local.has_value() || local->generation != node.gossip().own().generation)
     co_return absl::OkStatus();
   THOLOS_CO_RETURN_IF_ERROR(
       co_await cluster::SaveLocalNode(fs, std::move(directory), *local, level));
@@ -76,18 +72,15 @@ base::Task<void> StampNowOrLater(Node& node, const NodeOptions& options, const N
               .at_once = true,
               .retry = absl::Seconds(30)},
              [&, barred = uint32_t{0}](base::Job& job) mutable {
-               if (barred >= cluster::kNodeFileLevel) job.Finish();
+               if (feature::kNodeFile.IsOnAt(barred)) job.Finish();
                return BarEarlierReleases(node, deps.fs, options.data_directory, &barred);
              });
-  if (MayStamp(node) && (co_await Stamp(node, options, deps, locks)).ok()) co_return;
+  if ((co_await Stamp(node, options, deps, locks)).ok()) co_return;
   jobs.Start({.name = "node.directory_stamps",
               .period = absl::Seconds(1),
               .until_ok = true,
               .retry = absl::Seconds(30)},
-             [&](base::Job& job) {
-               return MayStamp(node) ? Stamp(node, options, deps, locks)
-                                     : base::Task<absl::Status>::Ready(job.Skip());
-             });
+             [&] { return Stamp(node, options, deps, locks); });
 }
 
 }  // namespace tholos::node

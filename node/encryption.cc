@@ -14,6 +14,7 @@
 #include "cluster/metadata_log.h"
 #include "encryption/file_contents.h"
 #include "node/node_options.h"
+#include "ring/features.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/upkeep.h"
 
@@ -64,9 +65,7 @@ Encryption::Encryption(const NodeOptions& options, base::FileSystem& fs, base::R
         fs, random, *keyring_);
   if (options.backup.stores != nullptr)
     stores_ = std::make_unique<backup::EncryptedStores>(
-        *options.backup.stores, random, *keyring_,
-        [this] { return format_level_ >= kEncryptionLevel; },
-        [this] { return cluster_encrypts_.load(); });
+        *options.backup.stores, random, *keyring_, [this] { return cluster_encrypts_.load(); });
   idle_.Set();
 }
 
@@ -144,7 +143,6 @@ base::Task<absl::Status> Encryption::CheckNextStart(std::set<KeyId> keys) {
 }
 
 base::Task<absl::Status> Encryption::Prepare(cluster::Metadata::Ptr metadata) {
-  const uint32_t format_level = format_level_ = metadata->FormatLevel();
   if (files_ == nullptr) co_return absl::OkStatus();
   if (recorded_.empty())
     THOLOS_CO_RETURN_IF_ERROR(cluster::CheckMasterKey(*metadata, keyring_->listed()));
@@ -153,7 +151,6 @@ base::Task<absl::Status> Encryption::Prepare(cluster::Metadata::Ptr metadata) {
     const absl::Status removed = co_await fs_.Remove(tree.work_file);
     if (!removed.ok() && !absl::IsNotFound(removed)) co_return removed;
   }
-  if (recorded_.empty() && format_level < kEncryptionLevel) co_return absl::OkStatus();
   absl::Status recorded = co_await UseNewestKey();
   if (recorded.ok()) recorded = co_await Record(keyring_->listed());
   // On a full disk the node goes on with its earlier key, and the job tries again.
@@ -184,7 +181,6 @@ void Encryption::Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs) 
   deps_ = &deps;
   jobs_ = &jobs;
   const auto follow = [this](const cluster::Metadata::Ptr& now) {
-    format_level_ = now->FormatLevel();
     cluster_encrypts_ = !now->master_keys.empty();
   };
   follow(node.metadata().metadata());
@@ -211,8 +207,7 @@ void Encryption::Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs) 
 base::Task<absl::Status> Encryption::FollowKeyFile() {
   const auto turn = co_await following_.Acquire(1);
   reloaded_ = options_.reload_keys == nullptr ? absl::OkStatus() : co_await options_.reload_keys();
-  if (!recorded_.empty() || format_level_ >= kEncryptionLevel)
-    THOLOS_CO_RETURN_IF_ERROR(co_await UseNewestKey());
+  THOLOS_CO_RETURN_IF_ERROR(co_await UseNewestKey());
   if (const std::optional<KeyId> key = files_->key(); key != key_of_open_files_) {
     THOLOS_CO_RETURN_IF_ERROR(co_await RenewOpenFiles(/*discard=*/false));
     key_of_open_files_ = key;
@@ -230,7 +225,7 @@ base::Task<absl::Status> Encryption::FollowKeyFile() {
 base::Task<absl::Status> Encryption::TellCluster() {
   const cluster::Metadata::Ptr now = node_->metadata().metadata();
   const std::optional<KeyId> key = files_->key();
-  if (!key.has_value() || key == key_told_ || now->FormatLevel() < cluster::kMasterKeysLevel ||
+  if (!key.has_value() || key == key_told_ || !feature::kMasterKeys.IsOnAt(now->FormatLevel()) ||
       !now->members.contains(node_->id()))
     co_return absl::OkStatus();
   const std::vector<KeyId>& known = now->master_keys;
@@ -256,8 +251,7 @@ base::Task<absl::Status> Encryption::CompareWithBackups() {
   std::map<KeyId, std::vector<std::string>> missing;
   if (!location.empty()) {
     const encryption::Keyring none;
-    backup::EncryptedStores keyless(*options_.backup.stores, deps_->random, none,
-                                    [] { return false; });
+    backup::EncryptedStores keyless(*options_.backup.stores, deps_->random, none);
     THOLOS_CO_ASSIGN_OR_RETURN(const auto store, keyless.Open(location, stop_));
     THOLOS_CO_ASSIGN_OR_RETURN(missing, co_await backup::BackupsByMissingKey(*store));
     std::erase_if(missing, [&listed](const auto& each) { return listed.contains(each.first); });
@@ -323,8 +317,6 @@ base::Task<void> Encryption::RunWork() {
 // A file that was in use, or has moved to a directory that was done, is found by the next pass.
 base::Task<absl::Status> Encryption::Rewrite() {
   THOLOS_CO_RETURN_IF_ERROR(co_await FollowKeyFile());
-  if (!files_->key().has_value())
-    co_return absl::FailedPreconditionError("files are encrypted only once the upgrade is final");
   const encryption::RewriteDeps deps{*files_, node_->disk().files(storage::DiskUse::kData),
                                      std::bind_front(&Encryption::Pace, this)};
   THOLOS_CO_ASSIGN_OR_RETURN(const auto trees, co_await Trees());

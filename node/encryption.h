@@ -26,9 +26,6 @@ class Stores;
 
 namespace tholos::node {
 
-// A node of an earlier release cannot read encrypted files or backups.
-inline constexpr uint32_t kEncryptionLevel = 13;
-
 struct EncryptionStatus {
   bool has_key = false;
   std::optional<encryption::KeyId> key;  // of new files; nothing while they are plain
@@ -87,7 +84,6 @@ class Encryption {
   base::FileSystem& fs_;
   const std::shared_ptr<encryption::Keyring> keyring_;
   std::unique_ptr<encryption::EncryptedFiles> files_;  // Null: the node has no key.
-  std::atomic<uint32_t> format_level_ = 0;
   std::atomic<bool> cluster_encrypts_ = false;
   std::unique_ptr<backup::Stores> stores_;
   std::set<encryption::KeyId> recorded_;

@@ -54,6 +54,7 @@
 #include "node/http/server.h"
 #include "node/log.h"
 #include "node/memory.h"
+#include "node/migration.h"
 #include "node/monitor/host_facts.h"
 #include "node/next_start.h"
 #include "node/node.h"
@@ -125,24 +126,6 @@ absl::StatusOr<Config> ReadConfig(const Arguments& arguments) {
   return config;
 }
 
-// Every compaction rewrites a file in its table's directory. After an error the time is unknown.
-std::optional<int64_t> LastChangeOfTables(const std::string& data_directory) {
-  int64_t latest = 0;
-  std::error_code error;
-  for (std::filesystem::recursive_directory_iterator
-           entry(data_directory + "/tables",
-                 std::filesystem::directory_options::follow_directory_symlink, error),
-       end;
-       !error && entry != end; entry.increment(error)) {
-    if (entry.depth() > 0) entry.disable_recursion_pending();
-    struct stat file = {};
-    if (stat(entry->path().c_str(), &file) != 0) return std::nullopt;
-    if (S_ISREG(file.st_mode)) latest = std::max<int64_t>(latest, file.st_mtime + 1);
-  }
-  if (error) return std::nullopt;
-  return latest * 1'000'000;
-}
-
 NodeOptions ToNodeOptions(const Config& config) {
   NodeOptions options;
   options.cluster_name = config.cluster_name;
@@ -158,7 +141,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.auto_replace = config.auto_replace;
   options.copy_of = config.copy_of;
   options.may_start_fresh = true;
-  options.tables_changed_micros = LastChangeOfTables(config.data_directory);
+  options.migrate_without = config.migrate_without;
   options.on_left = [] { (void)kill(getpid(), SIGTERM); };
   options.memtable_bytes_max = config.memtable_memory;
   options.cache_bytes_max = config.cache_memory;
@@ -601,6 +584,7 @@ int Main(int argc, char** argv) {
   absl::Status status = CompleteAddresses(&*config);
   bool restarts = false;
   if (status.ok()) status = Serve(*config, arguments, *log, signals, &restarts);
+  if (HasMigrated(status)) status = Serve(*config, arguments, *log, signals, &restarts);
   if (status.ok() && restarts) status = ExecuteAgain(argv);
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));

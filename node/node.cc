@@ -8,6 +8,7 @@
 #include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/job_runner.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/cluster.h"
@@ -18,7 +19,6 @@
 #include "cluster/ring_mover.h"
 #include "coordinator/coordinator_impl.h"
 #include "coordinator/hints/hint_metrics.h"
-#include "coordinator/repair/missed_writes.h"
 #include "coordinator/system_schema.h"
 #include "coordinator/timestamp_reset.h"
 #include "cql/processor.h"
@@ -32,9 +32,11 @@
 #include "node/encryption.h"
 #include "node/health/health.h"
 #include "node/metadata_queries.h"
+#include "node/migration.h"
 #include "node/monitor/monitor.h"
 #include "node/node_options.h"
 #include "node/operator_hooks.h"
+#include "node/part_options.h"
 #include "node/purge/purger.h"
 #include "node/role_upkeep.h"
 #include "node/system_views.h"
@@ -135,6 +137,7 @@ class NodeImpl final : public Node {
   Purger& purger() override { return *purger_; }
 
  private:
+  base::Task<absl::Status> Migrate();
   base::Task<absl::Status> CheckWithPeers();
   base::Task<absl::Status> OpenStorage();
   base::Task<absl::Status> OpenCoordinator();
@@ -225,6 +228,10 @@ base::Task<absl::Status> NodeImpl::Build() {
   id_ = local.id;
   BuildGossip(local.generation);
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCluster(std::move(local)));
+  if (options_.is_embedded && cluster_->metadata()->members.size() > 1)
+    co_return absl::FailedPreconditionError(
+        directory + " belongs to a cluster of several nodes, which only tholosd can serve");
+  if (cluster_->membership().migrates()) co_return co_await Migrate();
   THOLOS_CO_RETURN_IF_ERROR(co_await encryption_.Prepare(cluster_->metadata()));
   BuildRepair();
   THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Load());
@@ -280,7 +287,6 @@ base::Task<absl::Status> NodeImpl::Build() {
        std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20),
        [this] { return expiry_clock_.WallSeconds() - repair_->trusted_clock().LeadSeconds(); }});
   purger_ = std::make_unique<Purger>(PurgeContext{*this, options_, deps_, *views_, jobs_});
-  coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
   co_await AttachOperatorHooks(*this, options_, deps_, jobs_.scope());
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
@@ -289,11 +295,6 @@ base::Task<absl::Status> NodeImpl::Build() {
   role_upkeep_ = std::make_unique<RoleUpkeep>(*this, *cluster_, options_, deps_);
   THOLOS_CO_RETURN_IF_ERROR(co_await role_upkeep_->CheckSettings());
   co_await StampNowOrLater(*this, options_, deps_, stamp_locks_, jobs_);
-  // Nodes of an earlier release purge tombstones that this one may have missed.
-  if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await coordinator::CheckMissedWrites(
-        deps_.transport, deps_.clock, state_.Get(), id_, &deps_.log));
-  }
   co_await repair_->Start(coordinator_->repair_needs());
   TellRepair();
   cluster_->in_force().Observe([this](uint64_t) { TellRepair(); });
@@ -320,6 +321,26 @@ base::Task<absl::Status> NodeImpl::Build() {
   co_return co_await ring_mover_->WaitUntilIn();
 }
 
+base::Task<absl::Status> NodeImpl::Migrate() {
+  const std::string hold = HoldFileIn(options_.data_directory);
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool is_held, co_await deps_.fs.Exists(hold));
+  if (is_held)
+    co_return base::ForOperator(absl::FailedPreconditionError(base::StrCat(
+        "an earlier upgrade is not final. Go back, and run `tholos upgrade finalize`. If all nodes "
+        "are stopped, you can remove ",
+        hold, " on each instead (docs/guides/upgrade.md)")));
+  THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
+  transport_started_ = true;
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckWithPeers());
+  THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->membership().CheckNoOlderPeer());
+  deps_.log.Info("node", "migrating the data of an earlier release, which needs all members");
+  THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
+  gossiper_->Start();
+  gossip_started_ = true;
+  THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->membership().AwaitFloor());
+  co_return Migrated();
+}
+
 // Both checks wait for silent peers, so they ask at the same time. A copy must stop before it takes any of the original's newer
 // log entries, or a DROP would reach the snapshot that was started to recover from it.
 base::Task<absl::Status> NodeImpl::CheckWithPeers() {
@@ -329,36 +350,12 @@ base::Task<absl::Status> NodeImpl::CheckWithPeers() {
   for (const absl::Status& result : co_await base::WhenAll(std::move(checks)))
     THOLOS_CO_RETURN_IF_ERROR(result);
   const absl::Status checked = co_await fork_check_->CheckAtStart();
-  if (!checked.ok()) co_await repair_->TellPeersTheirMarks();
+  if (!checked.ok() && repair_ != nullptr) co_await repair_->TellPeersTheirMarks();
   co_return checked;
 }
 
 base::Task<absl::Status> NodeImpl::OpenStorage() {
-  // A change of the sharding rewrites all data, which must not coincide with a rolling upgrade.
-  constexpr uint32_t kStripesLevel = 12;
-  const auto layout = co_await storage::ReadLayout(deps_.fs, options_.data_directory);
-  if (!layout.ok() && !absl::IsNotFound(layout.status())) co_return layout.status();
-  const bool waits = layout.ok() && cluster_->metadata()->FormatLevel() < kStripesLevel;
-  deps_.executor.SetShardingBits(waits ? layout->bits : options_.sharding_bits);
-
-  storage::EngineOptions options;
-  options.open_sstables_max = options_.open_sstables_max;
-  options.directory = options_.data_directory;
-  options.memtable_bytes_max = options_.memtable_bytes_max;
-  options.cache_bytes_max = options_.cache_bytes_max;
-  options.memory_shared = options_.memory_shared;
-  options.request_memory = options_.request_memory;
-  options.commitlog_segment_bytes = options_.commitlog_segment_bytes;
-  options.commitlog_bytes_max = options_.commitlog_bytes_max;
-  options.commitlog_sync = options_.commitlog_sync;
-  options.commitlog_sync_period = options_.commitlog_sync_period;
-  options.incremental_backups = options_.incremental_backups;
-  options.mutation_bytes_max = options_.mutation_bytes_max;
-  options.faults = options_.faults;
-  // Tombstones wait as long, too: not for ever where the clock has no bound.
-  options.clock_ahead_max = options_.clock_skew_max == absl::InfiniteDuration()
-                                ? absl::Seconds(10)
-                                : std::min(options_.clock_skew_max, absl::Hours(1));
+  deps_.executor.SetShardingBits(options_.sharding_bits);
   const storage::EngineDeps deps{deps_.clock,
                                  deps_.random,
                                  deps_.executor,
@@ -369,8 +366,9 @@ base::Task<absl::Status> NodeImpl::OpenStorage() {
                                  backup_ == nullptr ? nullptr : &backup_->snapshots(),
                                  backup_ == nullptr ? nullptr : &backup_->shipping(),
                                  disk_};
-  THOLOS_CO_ASSIGN_OR_RETURN(engine_, co_await storage::Engine::Open(std::move(options), deps,
-                                                                     cluster_->metadata()->schema));
+  THOLOS_CO_ASSIGN_OR_RETURN(engine_,
+                             co_await storage::Engine::Open(EngineOptionsOf(options_), deps,
+                                                            cluster_->metadata()->schema));
   co_return absl::OkStatus();
 }
 
@@ -389,29 +387,16 @@ void NodeImpl::BuildGossip(int64_t generation) {
 }
 
 base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
-  cluster::MembershipOptions options;
-  options.directory = options_.data_directory;
-  options.seeds = options_.seeds;
+  cluster::MembershipOptions options = MembershipOptionsOf(options_);
   options.internode = deps_.transport.self();
-  options.client = options_.client;
-  options.native = options_.native;
-  options.datacenter = options_.datacenter;
-  options.rack = options_.rack;
-  options.replace = options_.replace;
-  options.replace_forced = options_.replace_forced;
-  options.auto_replace = options_.auto_replace;
   options.master_keys = encryption_.keyring().listed();
-  options.resolver = options_.resolver;
-  options.access = options_.access;
-  options.on_fatal_error = options_.on_fatal_error;
-  options.release = options_.release.empty() ? THOLOS_VERSION : options_.release;
-  options.system_schema = coordinator::WithSystemTables(data::Schema());
-  if (options_.known_format_level != 0) options.format_level = options_.known_format_level;
-  options.log_entries_kept = options_.metadata_entries_kept;
   const cluster::ClusterDeps deps{deps_.clock, deps_.random,  deps_.executor,  deps_.fs,
                                   deps_.log,   deps_.metrics, deps_.transport, *gossiper_,
                                   liveness_,   state_};
-  const auto set_schema = [this](const data::Schema::Ptr& now) { return engine_->SetSchema(now); };
+  const auto set_schema = [this](const data::Schema::Ptr& now) {
+    return engine_ != nullptr ? engine_->SetSchema(now)
+                              : base::Task<absl::Status>::Ready(absl::OkStatus());
+  };
   THOLOS_CO_ASSIGN_OR_RETURN(
       cluster_, co_await cluster::Cluster::Open(std::move(options), options_.faults, deps,
                                                 std::move(local), set_schema));
@@ -625,12 +610,10 @@ void NodeImpl::TellLoad(uint64_t& told, base::MonotonicTime& next) {
 // The cluster does not wait for a leaving node that it takes for dead, so hints may still be here.
 base::Task<void> NodeImpl::ReportLeft() {
   const base::Deadline deadline = deps_.clock.Now() + kLastTransferTime;
-  const bool transfers = state_.Get()->transition().format_level >= ring::kGenerationsLevel;
-  while (transfers && !co_await coordinator_->HasTransferred() && deps_.clock.Now() < deadline) {
+  while (!co_await coordinator_->HasTransferred() && deps_.clock.Now() < deadline) {
     if (!co_await jobs_.Sleep(kLoadLook)) break;
   }
-  if (options_.may_start_fresh && streamed_out_ &&
-      (!transfers || co_await coordinator_->HasTransferred()))
+  if (options_.may_start_fresh && streamed_out_ && co_await coordinator_->HasTransferred())
     co_await cluster::MarkDecommissioned(deps_.fs, deps_.log, options_.data_directory);
   if (ring_mover_->has_follower()) co_await jobs_.Sleep(kLastAnswerTime);
   if (options_.on_left != nullptr) options_.on_left();
@@ -662,7 +645,7 @@ base::Task<void> NodeImpl::Leave() {
   if (repair_ != nullptr) repair_->BeginStop();
   if (backup_ != nullptr) backup_->BeginStop();
   co_await jobs_.Stop();
-  if (gossip_started_) co_await ring_mover_->Stop();
+  if (gossip_started_ && ring_mover_ != nullptr) co_await ring_mover_->Stop();
   if (cluster_ != nullptr) co_await cluster_->Stop();
   if (gossip_started_) co_await gossiper_->Stop();
   if (range_source_ != nullptr) co_await range_source_->Stop();

@@ -69,8 +69,8 @@ struct NodeOptions {
   std::string copy_of;
   // The node empties a data directory that nobody needs (cluster/fresh_start.h).
   bool may_start_fresh = false;
-  // When a table's files last changed before this start, as a wall time.
-  std::optional<int64_t> tables_changed_micros;
+  std::string migrate_without;        // as in cluster::MembershipOptions
+  bool is_embedded = false;           // It refuses the directory of a node that has peers.
   rpc::Resolver* resolver = nullptr;  // outlives the node; null: all seeds are addresses
   // For so long the ring rests before uneven shares are evened out. Infinite: only when somebody asks.
   absl::Duration balance_after = absl::Minutes(1);

@@ -10,6 +10,7 @@
 #include "cql/auth/role_restore.h"
 #include "cql/auth/role_tables.h"
 #include "data/schema/staging.h"
+#include "ring/features.h"
 
 namespace tholos::node {
 namespace {
@@ -98,7 +99,7 @@ base::Task<absl::Status> RoleUpkeep::Start(base::JobRunner& jobs) {
 // It does so only once, or a command could not open the cluster while this node runs.
 base::Task<absl::Status> RoleUpkeep::TryRecordAccess() {
   if (has_recorded_ || access() == cluster::Access::kOpen ||
-      metadata()->FormatLevel() < cluster::kRolesLevel)
+      !feature::kRoles.IsOnAt(metadata()->FormatLevel()))
     co_return absl::OkStatus();
   if (metadata()->AccessOf(node_.id()) < access()) {
     THOLOS_CO_RETURN_IF_ERROR(
@@ -140,7 +141,7 @@ base::Task<absl::Status> RoleUpkeep::ReadTables(uint64_t& reads, base::Job& job)
 base::Task<absl::Status> RoleUpkeep::MoveTables(base::Job& job) {
   using enum coordinator::ConsistencyLevel;
   const cluster::Metadata::Ptr now = cluster_.metadata();
-  if (now->FormatLevel() < cluster::kRolesLevel) co_return absl::OkStatus();
+  if (!feature::kRoles.IsOnAt(now->FormatLevel())) co_return absl::OkStatus();
   const bool moves = !now->roles->in_log;
   if (moves ? !cql::auth::HasRoleTables(*now->schema)
             : cql::auth::WithoutRoleTables(*now->schema, deps_.clock.WallMicros())

@@ -68,8 +68,6 @@ base::Task<absl::StatusOr<std::string>> Initiator::Call(ring::NodeId node, rpc::
 
 absl::Status Initiator::CheckReplicas(const ring::ClusterState& state, const Group& group,
                                       bool heals) const {
-  if (state.transition().format_level < ring::kGenerationsLevel)
-    return absl::FailedPreconditionError("nodes of an older release are in the cluster");
   for (const ring::NodeId& node : group.replicas) {
     if (node == context_.self || context_.liveness.IsAlive(node) ||
         ((heals || group.changing) && context_.is_lost(node)) ||

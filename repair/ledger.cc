@@ -12,6 +12,7 @@
 #include "data/schema/stored_tables.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/views.h"
+#include "ring/features.h"
 #include "storage/changes/change_logs.h"
 
 namespace tholos::repair {
@@ -53,19 +54,8 @@ int64_t Ledger::HorizonOf(int64_t pass_began_seconds) const {
                               2 * std::min(context_.clock_skew_max, absl::Hours(1)));
 }
 
-bool Ledger::AllHideDroppedCells() const {
-  constexpr uint32_t kDroppedCellsLevel = 11;
-  return context_.cluster.Get()->transition().format_level >= kDroppedCellsLevel;
-}
-
-bool Ledger::AllReadClusteringBounds() const {
-  constexpr uint32_t kClusteringBoundsLevel = 13;
-  return context_.cluster.Get()->transition().format_level >= kClusteringBoundsLevel;
-}
-
 bool Ledger::AllReadMergedExpiry() const {
-  constexpr uint32_t kMergedExpiryLevel = 14;
-  return context_.cluster.Get()->transition().format_level >= kMergedExpiryLevel;
+  return feature::kMergedExpiry.IsOnAt(context_.cluster.Get()->transition().format_level);
 }
 
 int64_t Ledger::TrustedSeconds(int64_t wall_seconds) const {
@@ -363,9 +353,9 @@ base::Task<absl::Status> Ledger::LimitHorizon(data::TableId table, data::Token t
   co_return co_await Save();
 }
 
-std::string Ledger::Encode(uint32_t version) const {
+std::string Ledger::Encode() const {
   const base::MutexLock lock(&mutex_);
-  return EncodeRecords(node_, records_, version);
+  return EncodeRecords(node_, records_);
 }
 
 base::Task<absl::Status> Ledger::SaveIfDue() {
@@ -380,8 +370,7 @@ base::Task<absl::Status> Ledger::Save() {
   if (changes_saved_ >= wanted) co_return absl::OkStatus();
   const uint64_t changes = changes_;
   cluster::SealedFile file = LedgerFile(context_);
-  if (!keeps_proofs() && !had_proofs_) file.version = 2;
-  std::string body = Encode(file.version);
+  std::string body = Encode();
   save_due_ = context_.clock.Now() + absl::Seconds(body.size() / kSavedBytesPerSecond);
   const absl::Status saved =
       co_await cluster::WriteSealed(context_.fs, std::move(file), std::move(body));
@@ -410,7 +399,6 @@ base::Task<absl::StatusOr<bool>> Ledger::Load() {
   }
   node_ = records->node;
   is_new_ = !body->has_value() || node_.mark == kLedgerWasDamaged;
-  had_proofs_ = !is_new_ && version >= 3;
   for (auto& [table, loaded] : records->tables) {
     loaded.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
     context_.state.NotePass(table, loaded.passes.Span({sstable::TokenInterval::All()}).second);

@@ -51,8 +51,6 @@ class Ledger final : public storage::ReconciledHorizon {
   int64_t ReconciledUpTo(const data::TableId& table, data::Token first,
                          data::Token last) const override;
   int64_t TrustedSeconds(int64_t wall_seconds) const override;
-  bool AllHideDroppedCells() const override;
-  bool AllReadClusteringBounds() const override;
   bool AllReadMergedExpiry() const override;
   int64_t HorizonOf(int64_t pass_began_seconds) const;
 
@@ -88,9 +86,6 @@ class Ledger final : public storage::ReconciledHorizon {
   void KeepOnlyTablesOf(const ring::ClusterState& state);
   // Load has found no file, or a damaged one.
   bool is_new() const { return is_new_; }
-  bool keeps_proofs() const {
-    return context_.cluster.Get()->transition().format_level >= kProofsLevel;
-  }
   // The pass clock is never below these times (pass_clock.h).
   int64_t HighestProof() const;
   int64_t HighestArrival() const;
@@ -107,7 +102,7 @@ class Ledger final : public storage::ReconciledHorizon {
   bool IsInFuture(int64_t seconds) const {
     return seconds > context_.NowSeconds() + context_.state.lag_seconds();
   }
-  std::string Encode(uint32_t version) const;
+  std::string Encode() const;
   void ReleaseHorizons(uint64_t changes);
   // Arrivals from before this second can be forgotten now.
   int64_t SeenTwiceBefore(const data::TableId& table, const TokenSet& shared);
@@ -129,7 +124,6 @@ class Ledger final : public storage::ReconciledHorizon {
   // The time of the last crash, if passes lay in the future then. `node_` has the time of the newest of those instead.
   std::optional<int64_t> early_crash_seconds_;
   bool is_new_ = true;
-  bool had_proofs_ = false;  // The file that was loaded had version 3 or later.
   // The times of a table's proofs when a round of passes had last covered all its ranges, or at the node's start.
   struct Round {
     int64_t oldest = kNever;

@@ -54,7 +54,7 @@ int64_t RememberedIn(std::string_view answer) {
   return static_cast<int64_t>(base::Reader(answer).Fixed64());
 }
 
-// Release 41cbcee does not tell whether it was awake.
+// The response to a mark has no such byte: it was awake to receive it.
 bool WasAwake(std::string_view answer) { return answer.size() == 16 || answer[16] != 0; }
 
 }  // namespace
@@ -289,8 +289,7 @@ std::vector<const ring::NodeInfo*> LossDetector::WitnessesIn(
     const ring::ClusterState& state) const {
   std::vector<const ring::NodeInfo*> nodes;
   auto next = state.nodes().find(context_.self);
-  if (state.transition().format_level < ring::kGenerationsLevel || next == state.nodes().end())
-    return nodes;
+  if (next == state.nodes().end()) return nodes;
   for (size_t i = 0, local = 0; i + 1 < state.nodes().size(); ++i) {
     if (++next == state.nodes().end()) next = state.nodes().begin();
     const bool is_near = state.DatacenterOf(next->first) == state.DatacenterOf(context_.self) &&

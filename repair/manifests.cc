@@ -35,9 +35,7 @@ base::Task<absl::StatusOr<std::set<data::TableId>>> CheckManifests(Context& cont
       continue;
     behind.insert(table->id);
     ledger.Change(table->id, [](TableRecord& record) { record.newest_file = 0; });
-    if (CareOf(*state, *table) == Care::kNone ||
-        state->transition().format_level < ring::kGenerationsLevel)
-      continue;
+    if (CareOf(*state, *table) == Care::kNone) continue;
     context.log.Error("repair", base::StrCat(directory,
                                              " is missing, or older than it was. Repair restores "
                                              "the table from its other replicas"));

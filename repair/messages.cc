@@ -68,7 +68,7 @@ absl::StatusOr<Step> DecodeStep(std::string_view bytes) {
   base::Reader in(bytes);
   if (in.U8() != kMessageVersion) in.Fail();
   Step step{.kind = static_cast<Step::Kind>(in.U8())};
-  if (step.kind > Step::Kind::kDigest) in.Fail();
+  if (step.kind > Step::Kind::kDigest || static_cast<uint8_t>(step.kind) == 1) in.Fail();
   step.session = in.Fixed64();
   step.number = in.Varint();
   if (NamesItsSession(step.kind)) {

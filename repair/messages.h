@@ -13,7 +13,6 @@
 //   kRun      tokens              -> the tokens that are left, totals
 //
 // In a healing pass, the replies to kBegin and kScan also have the replica's standing (stale.h).
-// Only release 41cbcee sends kDiscard, which is refused.
 //
 // kRun is no part of a session. It asks a replica to run one for a node that does not hold the tokens.
 //
@@ -35,8 +34,6 @@ namespace tholos::repair {
 
 // One row can be larger than a message. Items beyond this size travel in several.
 inline constexpr size_t kItemBytesMax = 16 << 20;
-
-inline constexpr uint32_t kDigestLevel = 12;
 
 // How a pass is run.
 struct Mode {
@@ -60,8 +57,7 @@ struct Totals {
 struct Step {
   enum class Kind : uint8_t {
     kBegin,
-    kDiscard,
-    kScan,
+    kScan = 2,  // 1 was a step of release 0.3.
     kTrim,
     kSketch,
     kFetch,

@@ -105,7 +105,7 @@ absl::Status AboutPartition(const data::TableSchema* table, const data::Decorate
 }
 
 std::string EncodedStanding(const Context& context, const Ledger& ledger, const Step& begin) {
-  const bool has_starts = ledger.keeps_proofs() && !context.faults.Has("clock_starts_ignored");
+  const bool has_starts = !context.faults.Has("clock_starts_ignored");
   return Encode(StandingOf(ledger.Peek(begin.table), begin.tokens,
                            has_starts ? ledger.node().starts : ClockStarts()));
 }
@@ -265,7 +265,7 @@ Participant::Replied Participant::Begin(Step step) {
                   .horizon_min_seconds = ledger_.HorizonOf(oldest),
                   .horizon_max_seconds = ledger_.HorizonOf(newest),
                   .bytes = bytes,
-                  .count = ledger_.keeps_proofs() ? static_cast<uint64_t>(session->mark) + 1 : 0,
+                  .count = static_cast<uint64_t>(session->mark) + 1,
                   .checksum = record.passes.Digest(step.tokens),
                   .payload = step.mode.heals ? EncodedStanding(context_, ledger_, step) : ""};
 }
@@ -298,8 +298,6 @@ Participant::Replied Participant::Handle(Step step) {
 Participant::Replied Participant::Perform(SessionPtr session, Step step) {
   base::Loop& background = context_.executor.background();
   switch (step.kind) {
-    case Step::Kind::kDiscard:
-      co_return absl::AbortedError("a replica of a newer release restores these tokens itself");
     case Step::Kind::kScan:
       co_return co_await Scan(session, std::move(step));
     case Step::Kind::kDigest:

@@ -155,14 +155,11 @@ class Initiator::Pass {
     co_return absl::OkStatus();
   }
 
-  // Release 41cbcee tells only its gaps and its horizons. Outside a healing pass no replica has a gap.
+  // Outside a healing pass no replica has a gap.
   absl::StatusOr<Standing> StandingIn(const Reply& begun) const {
     if (!begun.payload.empty()) return DecodeStanding(begun.payload);
-    // It records no arrivals, so nothing can be proven stale there.
-    if (!begun.gaps.empty() && !context_.state.has_gaps())
-      return absl::AbortedError("a replica of an older release restores these tokens itself");
-    Standing standing{.suspect = begun.gaps, .arrivals = {UnknownArrivals(kUnlimited)}};
-    standing.intact_since.Set(replica::Minus(begin_.tokens, begun.gaps),
+    Standing standing{.arrivals = {UnknownArrivals(kUnlimited)}};
+    standing.intact_since.Set(begin_.tokens,
                               begun.horizon_min_seconds + context_.state.lag_seconds());
     return standing;
   }
@@ -281,8 +278,7 @@ class Initiator::Pass {
     uint64_t span_max = kPagesPerDigest * context_.options.page_bytes;
     if (begin_.mode.bytes_per_second != 0)
       span_max = std::min(span_max, begin_.mode.bytes_per_second);
-    const bool digests = has_distant_replica_ && !begin_.mode.heals &&
-                         context_.cluster.Get()->transition().format_level >= kDigestLevel;
+    const bool digests = has_distant_replica_ && !begin_.mode.heals;
     for (uint64_t span = span_max;
          digests && span >= span_min &&
          replica::ShareOf(left) * table_bytes >= static_cast<double>(span_min);) {

@@ -69,14 +69,13 @@ base::Task<void> PassClock::Watch() {
   replica::RepairState& state = context_.state;
   const base::MonotonicTime time = context_.clock.Now();
   const int64_t now = context_.NowSeconds();
-  if (ledger_.keeps_proofs()) state.MoveFutureToBase(now);
+  state.MoveFutureToBase(now);
   if (state.floor_seconds() <= now + state.lag_seconds()) {
     was_right_ = time;
   } else if (time >= was_right_ + kFallAfter) {
     was_right_ = time;
     co_await Fall(now, now);
-  } else if (time >= next_check_ && ledger_.keeps_proofs() && !state.has_gaps() &&
-             !state.awaits_peers()) {
+  } else if (time >= next_check_ && !state.has_gaps() && !state.awaits_peers()) {
     // Later passes would not count for arrivals with a time in the future. Only healing needs these times, for the earlier passes.
     next_check_ = time + kCheckInterval;
     const int64_t lowest = std::max(now, ledger_.HighestProof());

@@ -110,13 +110,8 @@ replica::Arrival UnknownArrivals(int64_t after_seconds) {
   return {sstable::TokenInterval::All(), data::kNoTimestamp, kUnlimited, after_seconds};
 }
 
-replica::Arrivals ForAllRows(replica::Arrivals arrivals) {
-  for (replica::Arrival& arrival : arrivals) arrival.rows = replica::kAllRows;
-  return arrivals;
-}
-
-std::string EncodeRecords(const NodeRecord& own, const std::map<data::TableId, TableRecord>& tables,
-                          uint32_t version) {
+std::string EncodeRecords(const NodeRecord& own,
+                          const std::map<data::TableId, TableRecord>& tables) {
   std::string out;
   base::PutSignedVarint(&out, own.mark);
   base::PutSignedVarint(&out, own.crash_seconds);
@@ -126,7 +121,7 @@ std::string EncodeRecords(const NodeRecord& own, const std::map<data::TableId, T
     base::PutSignedVarint(&out, witness.mark);
     base::PutU8(&out, witness.needed ? 1 : 0);
   }
-  if (version > 2) PutClockStarts(&out, own.starts);
+  PutClockStarts(&out, own.starts);
   for (const auto& [table, record] : tables) {
     out += table.AsBytes();
     PutPassTimes(&out, record.passes);
@@ -137,12 +132,12 @@ std::string EncodeRecords(const NodeRecord& own, const std::map<data::TableId, T
     base::PutU8(&out, 0);
     replica::PutTokenSet(&out, record.gap.filled);
     PutPassTimes(&out, record.full_passes);
-    replica::PutArrivals(&out, version > 2 ? record.arrivals : ForAllRows(record.arrivals));
+    replica::PutArrivals(&out, record.arrivals);
     base::PutVarint(&out, record.newest_file);
     base::PutSignedVarint(&out, record.scrubbed_seconds);
     replica::PutTokenSet(&out, record.unrecoverable);
-    if (version > 2) PutProofs(&out, record.proofs);
-    if (version > 3) PutPassTimes(&out, record.horizon_limits);
+    PutProofs(&out, record.proofs);
+    PutPassTimes(&out, record.horizon_limits);
   }
   return out;
 }
@@ -168,7 +163,9 @@ std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version) {
     record.unrecoverable = replica::TakeTokenSet(&in);
     record.proofs = version > 2 ? TakeProofs(&in) : Proofs{record.passes};
     if (version > 3) record.horizon_limits = TakePassTimes(&in);
-    if (version <= 2) record.arrivals = ForAllRows(std::move(record.arrivals));
+    // Version 2 has a progress mark in place of the rows.
+    if (version <= 2)
+      for (replica::Arrival& arrival : record.arrivals) arrival.rows = replica::kAllRows;
   }
   return in.ok() ? std::optional(std::move(records)) : std::nullopt;
 }

@@ -144,17 +144,13 @@ struct Records {
 };
 
 inline constexpr uint32_t kLedgerVersion = 4;
-// Below this format level a node writes version 2, which has no proofs, starts and horizon limits.
-inline constexpr uint32_t kProofsLevel = 12;
-std::string EncodeRecords(const NodeRecord& own, const std::map<data::TableId, TableRecord>& tables,
-                          uint32_t version = kLedgerVersion);
+std::string EncodeRecords(const NodeRecord& own,
+                          const std::map<data::TableId, TableRecord>& tables);
 // Returns nothing if the bytes are malformed.
 std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version);
 
 // The arrival of a file from outside is dated this far ahead, so that it seldom has to be recorded again.
 inline constexpr int64_t kAdoptionSeconds = 5;
-// Release 0.4 has a progress mark in place of the rows, and takes kAllRows for the highest.
-replica::Arrivals ForAllRows(replica::Arrivals arrivals);
 // Anything may have arrived after the passes that began up to this wall second.
 replica::Arrival UnknownArrivals(int64_t after_seconds);
 

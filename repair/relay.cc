@@ -18,8 +18,7 @@ base::Task<absl::StatusOr<std::vector<Reply>>> Initiator::PushAll(std::vector<Pu
   std::vector<Push> joined;
   for (Push& push : pushes) {
     const ring::DatacenterId there = state->DatacenterOf(push.replicas[0]);
-    const bool relays = there != state->DatacenterOf(context_.self) &&
-                        state->transition().format_level >= rpc::kDatacentersLevel;
+    const bool relays = there != state->DatacenterOf(context_.self);
     const auto twin = std::ranges::find_if(joined, [&](const Push& other) {
       return relays && state->DatacenterOf(other.replicas[0]) == there &&
              other.step.amount == push.step.amount && other.step.items == push.step.items;

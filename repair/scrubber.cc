@@ -91,8 +91,6 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
         schema->keyspace == cluster::kExpendableKeyspace)
       finding.lost_for_good = replica::Minus(finding.lost_for_good, group.tokens);
   }
-  // An earlier release could neither fill a gap nor respect one.
-  if (state->transition().format_level < ring::kGenerationsLevel) action = Action::kReport;
   if (action != Action::kReport && !finding.lost_for_good.empty() && IsOfView(table)) {
     const absl::Status begun = co_await RebuildView(table, finding.error);
     if (!begun.ok()) {

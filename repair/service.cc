@@ -184,9 +184,7 @@ base::Task<absl::Status> Service::RepairSources(data::TableId table,
 // The caller drops all that the node has of these tokens, so none of its rows can be stale.
 base::Task<absl::Status> Service::RecordLoss(ring::ClusterState::Ptr state,
                                              const data::TableSchema& table, TokenSet tokens) {
-  if (CareOf(*state, table) == Care::kNone ||
-      state->transition().format_level < ring::kGenerationsLevel)
-    co_return absl::OkStatus();
+  if (CareOf(*state, table) == Care::kNone) co_return absl::OkStatus();
   ledger_.OpenGap(table.id,
                   {.tokens = replica::Normalized(std::move(tokens)), .epoch = state->epoch()});
   co_return co_await ledger_.Save();

@@ -103,14 +103,9 @@ absl::StatusOr<Standing> DecodeStanding(std::string_view bytes) {
   base::Reader in(bytes);
   Standing standing{replica::TakeTokenSet(&in), in.SignedVarint(), in.SignedVarint(),
                     TakePassTimes(&in), replica::TakeArrivals(&in)};
-  // The standing of release 0.4 ends here.
-  if (in.AtEnd()) {
-    standing.arrivals = ForAllRows(std::move(standing.arrivals));
-  } else {
-    standing.proofs = TakeProofs(&in);
-    standing.starts = TakeClockStarts(&in);
-    standing.copy_mark = in.SignedVarint();
-  }
+  standing.proofs = TakeProofs(&in);
+  standing.starts = TakeClockStarts(&in);
+  standing.copy_mark = in.SignedVarint();
   if (!in.ok()) return absl::DataLossError("malformed standing of a replica");
   return standing;
 }

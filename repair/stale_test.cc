@@ -108,6 +108,21 @@ TEST(Stale, TimestampsAreJudgedByTheFloorAndArrivalsByThePassClock) {
   EXPECT_FALSE(had(549, 300)) << "a proof of release 0.4";
 }
 
+// The body of a ledger with one table, as earlier releases wrote it.
+std::string OldLedger(const Records& records, uint32_t version) {
+  const TableRecord& table = records.tables.at({});
+  std::string out(3, '\0');
+  if (version > 2) PutClockStarts(&out, records.node.starts);
+  out.append(16, '\0');
+  PutPassTimes(&out, table.passes);
+  out.append(6, '\0');
+  PutPassTimes(&out, table.full_passes);
+  replica::PutArrivals(&out, table.arrivals);
+  out.append(3, '\0');
+  if (version > 2) PutProofs(&out, table.proofs);
+  return out;
+}
+
 TEST(Records, Version2HasItsPassesAsProofs) {
   const TokenSet all = {sstable::TokenInterval::All()};
   Records records{.node = {.starts = {{10, 300}}}};
@@ -116,8 +131,7 @@ TEST(Records, Version2HasItsPassesAsProofs) {
   record.proofs.Raise(all, 1000, {{{}, 11}});
   record.arrivals = {{.rows = 5}};
   for (const uint32_t version : {2, 3}) {
-    Records read = DecodeRecords(EncodeRecords(records.node, records.tables, version), version)
-                       .value_or(Records());
+    Records read = DecodeRecords(OldLedger(records, version), version).value_or(Records());
     EXPECT_EQ(read.node.starts.size(), version - 2);
     EXPECT_EQ(read.tables[{}].proofs.times.At(7), version == 2 ? 900 : 1000);
     EXPECT_EQ(read.tables[{}].proofs.MarkOf({}, 7), version == 2 ? kUnlimited : 11);
@@ -129,9 +143,10 @@ TEST(Records, HorizonLimitsAreStoredFromVersion4) {
   Records records;
   records.tables[{}].horizon_limits.Set({{5, 9}}, 900);
   for (const uint32_t version : {2, 3, 4}) {
-    const Records read =
-        DecodeRecords(EncodeRecords(records.node, records.tables, version), version)
-            .value_or(Records());
+    const Records read = DecodeRecords(version == 4 ? EncodeRecords(records.node, records.tables)
+                                                    : OldLedger(records, version),
+                                       version)
+                             .value_or(Records());
     ASSERT_EQ(read.tables.size(), 1);
     const PassTimes& limits = read.tables.at({}).horizon_limits;
     EXPECT_EQ(limits.At(7), version == 4 ? 900 : kNoHorizonLimit);

@@ -121,7 +121,6 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
   deps_.timestamps.ObserveBallot(message.place.table, message.place.key.token,
                                  message.ballot.moment);
   const int64_t now_seconds = ReadingSeconds(message.ballot);
-  const bool lasting = deps_.cluster.Get()->transition().format_level >= ring::kGenerationsLevel;
   AcceptAnswer answer;
   const auto accept =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
@@ -135,9 +134,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
     if (deps_.faults.Has("older_accepted")) verdict = Verdict::kGranted;
     answer = {.accepted = verdict != Verdict::kRefused, .latest = state.latest()};
     if (verdict != Verdict::kGranted) return std::nullopt;
-    if (lasting) return MakeLastingProposal(message.place, message.ballot.moment, message.proposal);
-    return MakeProposal(message.place, message.ballot.moment, message.proposal,
-                        WritingSeconds(message.ballot));
+    return MakeLastingProposal(message.place, message.ballot.moment, message.proposal);
   };
   THOLOS_CO_RETURN_IF_ERROR(
       (co_await deps_.replica.Update(ReadDecision(message.place, {}, now_seconds), accept, request,

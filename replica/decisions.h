@@ -32,8 +32,7 @@
 //
 // A promise expires after kKept. A proposal has no TTL, because it may be all that keeps an older, open
 // proposal on another replica from being committed. Only when every replica has stored it as settled does
-// the proposer write it once more with a TTL of kKept; the merge law prefers that cell. Below
-// ring::kGenerationsLevel every proposal has the TTL, as older releases expect.
+// the proposer write it once more with a TTL of kKept; the merge law prefers that cell.
 #pragma once
 
 #include <algorithm>
@@ -59,8 +58,6 @@ inline constexpr absl::Duration kOpenMax = absl::Hours(12);
 inline constexpr absl::Duration kKept = absl::Hours(24);
 inline constexpr absl::Duration kRequestKept = absl::Hours(1);
 inline constexpr size_t kRequestsMax = 1000;  // that one message asks for
-// From this format level on there are Paxos instances of datacenters, and kept results.
-inline constexpr uint32_t kRetriesLevel = 13;
 
 // As it is created in a keyspace, without an id.
 data::TableSchema DecisionsTable(std::string keyspace);

@@ -17,9 +17,6 @@
 
 namespace tholos::replica {
 
-// The format level from which all nodes know the message.
-inline constexpr uint32_t kPrepareAcceptLevel = 10;
-
 struct PrepareAcceptMessage {
   PrepareMessage prepare;
   // The newest ballot and the last proposal on the proposer's replica, as in PrepareAnswer.

@@ -23,8 +23,6 @@
 
 namespace tholos::replica {
 
-// The format level from which all nodes know the message.
-inline constexpr uint32_t kHoldLevel = 11;
 inline constexpr absl::Duration kHoldMax = absl::Seconds(2);
 
 struct HoldMessage {

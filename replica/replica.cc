@@ -16,6 +16,7 @@
 #include "replica/repair_state.h"
 #include "replica/stored_data.h"
 #include "replica/unconfirmed_result.h"
+#include "ring/features.h"
 #include "storage/scan/scanning.h"
 
 namespace tholos::replica {
@@ -102,7 +103,7 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
 
 bool Replica::MarksResults() {
   return deps_.repair != nullptr && deps_.repair->awaits_peers() &&
-         Here().state.Get()->transition().format_level >= kUnconfirmedResultsLevel;
+         feature::kUnconfirmedResults.IsOnAt(Here().state.Get()->transition().format_level);
 }
 
 base::Task<absl::Status> Replica::CheckRepairSource(data::TableId table, data::Token first,

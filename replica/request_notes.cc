@@ -38,8 +38,7 @@ data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionP
                                 const std::vector<base::Uuid>& requests, data::Timestamp ballot,
                                 int64_t now_seconds) {
   const auto table = state.schema().FindTable(place.decisions);
-  if (table == nullptr || state.transition().format_level < ring::kGenerationsLevel)
-    return MakeApplied(place, requests, ballot, now_seconds);
+  if (table == nullptr) return MakeApplied(place, requests, ballot, now_seconds);
   data::Mutation notes = MakeApplied(place, {}, ballot, now_seconds);
   for (const base::Uuid& request : requests) {
     data::Row row =

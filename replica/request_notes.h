@@ -6,8 +6,7 @@
 //
 // A cell with a TTL cannot express that, because it stays for the table's gc_grace_seconds (48 hours)
 // after it has expired. So the note is a tombstone, dated such that its grace period ends with its
-// life. Release 4c14128 understands only the cell with a TTL, which is written until the cluster's
-// format level allows the tombstone.
+// life. The cells with a TTL that release 4c14128 wrote are still read.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,6 @@
 
 namespace tholos::replica {
 
-inline constexpr uint32_t kUnconfirmedResultsLevel = 14;
 inline constexpr uint8_t kUnconfirmedFlag = 0x80;
 
 inline void MarkUnconfirmed(std::string* result) {

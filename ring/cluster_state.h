@@ -107,8 +107,6 @@ struct Transition {
   std::shared_ptr<const data::TypeHistory> type_history = nullptr;  // as in the metadata
   uint64_t schema_epoch = 0;  // The schema last changed at this epoch.
 };
-// The format level that follows release 4c14128.
-inline constexpr uint32_t kGenerationsLevel = 6;
 
 // Who keeps a token's data, and where they stand.
 struct TokenReplicas {

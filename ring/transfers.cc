@@ -4,11 +4,10 @@
 #include <utility>
 
 #include "absl/container/btree_set.h"
+#include "ring/features.h"
 
 namespace tholos::ring {
 namespace {
-
-constexpr uint32_t kStayersReceiveLevel = 11;
 
 bool Has(const ReplicaSet& set, const NodeId& node) {
   return std::find(set.begin(), set.end(), node) != set.end();
@@ -63,7 +62,7 @@ class Keyspace {
     if (range.leaving.empty() || !Has(range.replicas, node) || Has(range.leaving, node))
       return false;
     // A replica that stays may have lost data, so the change must hear from it before other copies go.
-    if (state_->transition().format_level >= kStayersReceiveLevel &&
+    if (feature::kStayersReceive.WasOnAt(state_->transition().format_level) &&
         range.pending.size() < range.leaving.size())
       return true;
     return StayersLack(GroupOf(range, state_->DatacenterOf(node))) || OthersShrink(range);
@@ -139,7 +138,9 @@ class Keyspace {
   }
 
   // Receivers and transfers enter the metadata log's Apply, so older releases must compute the same ones.
-  bool AllAreUpgraded() const { return state_->transition().format_level >= kGenerationsLevel; }
+  bool AllAreUpgraded() const {
+    return feature::kRecovery.WasOnAt(state_->transition().format_level);
+  }
 
   // SimpleStrategy counted one quorum over all datacenters, and from now on each datacenter counts its
   // own. Every replica must then have all that the old quorums acknowledged.

@@ -53,7 +53,6 @@ class GrpcTransport::Impl {
     THOLOS_CHECK(!running_) << "OnEpoch() after Start()";
     THOLOS_CHECK(!std::exchange(epochs_.listener, std::move(listener))) << "two listeners";
   }
-  void SendOwners(bool on) { epochs_.sends_owners = on; }
   void SetEpoch(uint64_t epoch) { epochs_.own.store(epoch, std::memory_order_release); }
 
   Task<absl::Status> Start() {
@@ -245,7 +244,6 @@ GrpcTransport::~GrpcTransport() = default;
 
 void GrpcTransport::Handle(Verb verb, Handler handler) { impl_->Handle(verb, std::move(handler)); }
 void GrpcTransport::OnEpoch(EpochListener listener) { impl_->OnEpoch(std::move(listener)); }
-void GrpcTransport::SendOwners(bool on) { impl_->SendOwners(on); }
 void GrpcTransport::SetEpoch(uint64_t epoch) { impl_->SetEpoch(epoch); }
 Task<absl::Status> GrpcTransport::Start() { return impl_->Start(); }
 Task<void> GrpcTransport::Stop() { return impl_->Stop(); }

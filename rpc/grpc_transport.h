@@ -85,7 +85,6 @@ class GrpcTransport final : public Transport {
   void Handle(Verb verb, Handler handler) override;
   void OnEpoch(EpochListener listener) override;
   void SetEpoch(uint64_t epoch) override;
-  void SendOwners(bool on) override;
   base::Task<absl::Status> Start() override;
   base::Task<void> Stop() override;
   base::Task<absl::StatusOr<std::string>> Call(Outgoing message, base::Deadline deadline) override;

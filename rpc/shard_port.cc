@@ -146,7 +146,7 @@ void ShardPort::BeginCall(const Peer& peer, Envelope envelope, std::shared_ptr<A
   envelope.request_id = (static_cast<uint64_t>(shard_) << 48) |
                         pending_.Add({&peer, peer.stream.get(), envelope.verb, which,
                                       envelope.deadline, std::move(sink), base::CurrentOwner()});
-  envelope.owner = OwnerFor(envelope.verb);
+  envelope.owner = OwnerToSend(envelope.verb);
   sent_.Add();
   SweepAt(envelope.deadline);
   Stage(peer.stream, envelope);
@@ -212,7 +212,7 @@ void ShardPort::SendNow(const Peer& peer, const Outgoing& message, ByteBudget::H
                       .token = message.token,
                       .epoch = EpochToSend(message.epoch),
                       .body = message.body,
-                      .owner = OwnerFor(message.verb)});
+                      .owner = OwnerToSend(message.verb)});
 }
 
 base::Task<absl::Status> ShardPort::AwaitConnection(Peer& peer, base::Deadline deadline) {

@@ -66,7 +66,6 @@ using HandlerTable = std::map<Verb, Handler>;
 struct Epochs {
   std::atomic<uint64_t> own = 0;
   EpochListener listener;  // null: nobody listens
-  std::atomic<bool> sends_owners = false;
 };
 
 // An answer, copied out of its frame.
@@ -182,10 +181,6 @@ class ShardPort {
   // None if the request has ended: its time was up, or nobody handles its verb.
   const Handler* HandlerOf(const std::shared_ptr<InboundStream>& stream, const Request& request,
                            base::MonotonicTime now);
-  base::WorkOwner OwnerFor(Verb verb) const {
-    return deps_.epochs.sends_owners.load(std::memory_order_relaxed) ? OwnerToSend(verb)
-                                                                     : Envelope().owner;
-  }
   // They are of one class, which is the current one.
   base::Task<void> StartHandlers(std::shared_ptr<InboundStream> stream,
                                  std::vector<Request> requests);

@@ -141,8 +141,7 @@ void SimTransport::Transmit(const Endpoint& to, uint64_t to_instance, Envelope e
   // A process that is about to be killed says nothing any more.
   if (!node_.running()) return;
   if (envelope.epoch == 0) envelope.epoch = epoch_;
-  if (sends_owners_ &&
-      (envelope.kind == EnvelopeKind::kRequest || envelope.kind == EnvelopeKind::kOneWay))
+  if (envelope.kind == EnvelopeKind::kRequest || envelope.kind == EnvelopeKind::kOneWay)
     envelope.owner = OwnerToSend(envelope.verb);
   const base::MonotonicTime now = node_.clock().Now();
   BatchWriter writer;

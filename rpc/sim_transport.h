@@ -31,7 +31,6 @@ class SimTransport final : public Transport {
   void Handle(Verb verb, Handler handler) override;
   void OnEpoch(EpochListener listener) override;
   void SetEpoch(uint64_t epoch) override { epoch_ = epoch; }
-  void SendOwners(bool on) override { sends_owners_ = on; }
   base::Task<absl::Status> Start() override;
   base::Task<void> Stop() override;
   base::Task<absl::StatusOr<std::string>> Call(Outgoing message, base::Deadline deadline) override;
@@ -101,7 +100,6 @@ class SimTransport final : public Transport {
   std::vector<uint64_t> epochs_heard_;  // one a shard
   std::map<uint64_t, PendingCall> pending_;
   uint64_t last_request_id_ = 0;
-  bool sends_owners_ = false;
   bool started_ = false;
   bool stopped_ = false;
   // Gone with this object: work on its way to a loop looks here first.

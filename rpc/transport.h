@@ -21,7 +21,7 @@ namespace tholos::rpc {
 
 using base::Endpoint;  // where a node listens for other nodes
 
-// What is asked of a peer. The number is on the wire: never reuse one (20, 21 and 25 belong to earlier releases).
+// What is asked of a peer. The number is on the wire: never reuse one (20, 21, 25 and 44 belong to earlier releases).
 //
 // Add no verb here, because half of the tree includes this file. Each further verb is a constant with a
 // header of its own in rpc/verbs/, where table.cc lists all verbs.
@@ -54,7 +54,6 @@ enum class Verb : uint16_t {
   kRangeExport = 41,    // data: token ranges of a table -> files that hold them
   kRangeRead = 42,      // data: a piece of such a file
   kRangeRelease = 43,   // data: they are not needed any more
-  kMissedWrites = 44,   // data: a node -> tables that lack writes there, and since when
   kPrepare = 45,        // data: a ballot for a partition -> a promise, and what is there
   kAccept = 46,         // data: a proposal to accept
   kFind = 47,           // data: terms of a secondary index -> places of rows
@@ -152,8 +151,6 @@ class Transport {
   // This node's epoch, 0 at first: what its answers carry, and what it sends with an epoch of 0.
   // From any thread.
   virtual void SetEpoch(uint64_t epoch) = 0;
-  // Whether requests name their owner (frame.h), which all nodes must understand. From any thread.
-  virtual void SendOwners(bool /*on*/) {}
   // Listens. kFailedPrecondition names the address if it is in use.
   virtual base::Task<absl::Status> Start() = 0;
   // Refuses new messages, ends every pending Call with kUnavailable, returns when all handlers

@@ -21,11 +21,7 @@ class ReconciledHorizon {
   // Returns a wall second that has certainly passed, when the clock shows `wall_seconds`. Compaction
   // expires and purges by it.
   virtual int64_t TrustedSeconds(int64_t wall_seconds) const { return wall_seconds; }
-  // False while some replica still returns the cells of dropped columns. Replicas could never agree otherwise.
-  virtual bool AllHideDroppedCells() const { return true; }
-  // False while a node may still run, or go back to, a release that cannot open SSTables with sstable::ClusteringBounds.
-  virtual bool AllReadClusteringBounds() const { return true; }
-  // The same for sstable::TableStatistics::merged_expiry.
+  // False while a node may still run, or go back to, a release that cannot open SSTables with sstable::TableStatistics::merged_expiry.
   virtual bool AllReadMergedExpiry() const { return true; }
 };
 

@@ -105,12 +105,7 @@ class Table : public std::enable_shared_from_this<Table> {
   Table& operator=(const Table&) = delete;
 
   const data::TableSchema& schema() const { return *schema_; }
-  const data::DroppedCells& dropped_cells() const {
-    return dropped_.empty() || deps_.reconciled == nullptr ||
-                   deps_.reconciled->AllHideDroppedCells()
-               ? dropped_
-               : none_dropped_;
-  }
+  const data::DroppedCells& dropped_cells() const { return dropped_; }
   void SetSchema(std::shared_ptr<const data::TableSchema> schema);
 
   // Every write holds a PurgeGuard::Writing from before the log to Apply.
@@ -348,9 +343,6 @@ class Table : public std::enable_shared_from_this<Table> {
   void NoteDamage(const absl::Status& status);
   // It follows every change of the memtables, the SSTables or the damage, before the next suspension.
   void Publish();
-  bool WritesClusteringBounds() const {
-    return deps_.reconciled == nullptr || deps_.reconciled->AllReadClusteringBounds();
-  }
   bool IsShared(const Part& part) const { return storage::IsShared(files_->layout(), part.live); }
   bool Keeps(const LiveTable& live) const {
     return storage::Keeps(files_->layout(), options_.shard, live);
@@ -426,7 +418,6 @@ class Table : public std::enable_shared_from_this<Table> {
   const sstable::TokenInterval slice_;
   std::shared_ptr<const data::TableSchema> schema_;
   data::DroppedCells dropped_;
-  const data::DroppedCells none_dropped_;
   sstable::CompactionStrategy strategy_;
   sstable::CompressionOptions compression_;
 

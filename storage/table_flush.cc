@@ -100,7 +100,7 @@ Task<absl::Status> Table::FlushOldest() {
   }
   options.table = schema_->id;
   options.block_bytes = compression_.block_bytes;
-  options.clustering_bounds = WritesClusteringBounds();
+  options.clustering_bounds = true;
   // Only a file whose values all expire has a use for it.
   if (const int64_t expiry = frozen.memtable->latest_expiry();
       expiry != data::kNoExpiry && deps_.reconciled != nullptr &&

@@ -344,7 +344,7 @@ sstable::CompactionOptions Table::OutputOptions() {
     return sstable::OutputId{files->NextGeneration(), file_id++};
   };
   options.block_bytes = compression_.block_bytes;
-  options.clustering_bounds = WritesClusteringBounds();
+  options.clustering_bounds = true;
   options.compression = compression_.algorithm;
   options.compression_level = compression_.level;
   return options;

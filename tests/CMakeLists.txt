@@ -118,7 +118,7 @@ target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_storage_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/scenarios/addresses_test.cc sim/scenarios/large_ring_test.cc sim/scenarios/leftovers_test.cc sim/scenarios/emergencies_test.cc
   sim/scenarios/redundancy_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
-tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios/prepared_ids_test.cc sim/scenarios/stamps_test.cc LIBS tholos_cluster_seeded tholos_year_sim)
+tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios/floor_test.cc sim/scenarios/prepared_ids_test.cc sim/scenarios/stamps_test.cc LIBS tholos_cluster_seeded tholos_year_sim)
 tholos_test(roles_sim_test SOURCES sim/scenarios/roles_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)

@@ -41,8 +41,6 @@ using UnloggedData = std::map<Origin, TokenSet>;
 struct Cursor {
   // As `table_version`, it matches no table, so a stream that resumes here begins with a reset.
   static constexpr uint64_t kResetPending = 0;
-  // Below this format level `read_to` stays empty, because release 0.4 refuses such a cursor.
-  static constexpr uint32_t kReadToLevel = 12;
 
   uint64_t subject = 0;        // a hash of the table's name and of the watched tokens
   uint64_t table_version = 0;  // a hash of its storage generation and its dropped columns

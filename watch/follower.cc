@@ -418,8 +418,7 @@ Cursor Follower::MakeCursor() const {
   for (auto& [node, from] : cursor.logs) {
     const std::optional<storage::ChangePosition> undelivered = backlog_.FirstOf(node);
     if (!undelivered.has_value()) continue;
-    if (state_->transition().format_level >= Cursor::kReadToLevel)
-      cursor.read_to.try_emplace(node, from.position);
+    cursor.read_to.try_emplace(node, from.position);
     from.position = *undelivered;
   }
   return cursor;

@@ -12,8 +12,6 @@
 namespace tholos::watch {
 namespace {
 
-constexpr uint32_t kWatchLevel = 11;
-
 class WatchService final : public Service {
  public:
   explicit WatchService(Context context) : context_(std::move(context)), publisher_(context_) {
@@ -33,8 +31,6 @@ class WatchService final : public Service {
     THOLOS_CO_ASSIGN_OR_RETURN(
         cql::WatchedRows watched,
         co_await cql::WatchableOf(context_.queries).ResolveWatch(request.query, request.options));
-    if (context_.cluster.Get()->transition().format_level < kWatchLevel)
-      co_return base::InvalidRequest("Watch is available when all nodes run release 0.4 or later");
     THOLOS_CO_RETURN_IF_ERROR(co_await CheckHistory(request.cursor));
     auto stream = std::make_unique<LogStream>(*hubs_[context_.executor.current_shard()],
                                               std::move(watched), request);

@@ -164,8 +164,7 @@ absl::Status LogStream::CheckReadIsCurrent() const {
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
     data::ReadCommand command, std::span<const ring::NodeId> including) {
-  if (state_->transition().format_level >= rpc::kReadManyLevel)
-    command.row_bytes_max = replica::kRowBytesMax;
+  command.row_bytes_max = replica::kRowBytesMax;
   coordinator::RequestOptions options = ReadOptions();
   options.including = including;
   auto page = co_await context().coordinator.Read(std::move(command), std::move(options));

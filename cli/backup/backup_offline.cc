@@ -43,7 +43,7 @@ auto WithStore(const OfflineLocation& at, Work work, bool authenticates = false,
   base::RealFileSystem files(*executor);
   const auto stores = backup::MakeRealStores(files, random);
   const std::atomic<bool> never = false;
-  backup::EncryptedStores encrypted(*stores, random, *keyring, [] { return true; });
+  backup::EncryptedStores encrypted(*stores, random, *keyring);
   const auto store = backup::OpenPatiently(
       encrypted, authenticates ? backup::AuthenticatedLocation(location) : location, never,
       kStoreWait);

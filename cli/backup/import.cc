@@ -247,12 +247,6 @@ class ImportCommand {
     request.set_ignore_space(arguments_.ignore_space);
     request.set_upload_id(base::Uuid::Random(file_ids_).ToString());
     absl::Status loaded = Upload(request, directory, files);
-    if (absl::IsUnimplemented(loaded)) {
-      std::cerr << "warning: the node runs an earlier release, and must be able to read "
-                << directory << "\n";
-      request.set_location(directory);
-      loaded = absl::OkStatus();
-    }
     const auto start = [&request](v1::Admin::Stub& admin, grpc::ClientContext* context,
                                   const std::string& id, v1::BackupJob* job) {
       request.set_job_id(id);

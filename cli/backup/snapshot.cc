@@ -112,29 +112,6 @@ void PrintSnapshots(const GlobalOptions& global) {
   for (const pb::SnapshotInfo& snapshot : list.snapshots()) Print(snapshot);
 }
 
-void Restore(const GlobalOptions& global, const Arguments& arguments) {
-  std::cerr << "note: this restores one node. `tholos undrop` restores a cluster snapshot on all "
-               "replicas\n";
-  Connection connection(global);
-  grpc::ClientContext context;
-  const auto request = RequestFor<pb::RestoreRequest>(arguments);
-  pb::RestoreResponse response;
-  const grpc::Status status = connection.admin().Restore(&context, request, &response);
-  if (!status.ok()) Fail(connection.Explain(status));
-  std::cout << "Added to " << arguments.table << " on this node:\n";
-  const pb::ListSnapshotsResponse list = ListSnapshots(connection);
-  for (const pb::SnapshotInfo& snapshot : list.snapshots()) {
-    const bool is_it = snapshot.keyspace() == request.keyspace() &&
-                       snapshot.table() == request.table() && snapshot.name() == request.name();
-    if (is_it) Print(snapshot);
-  }
-  for (const std::string& note : response.notes()) std::cout << note << "\n";
-  std::cout << "What was written or deleted after the snapshot is newer and stays as it is: rows "
-               "deleted since then do not come back.\nTo return to exactly a cluster snapshot, run "
-               "`tholos undrop "
-            << arguments.table << " --snapshot NAME --replace`.\n";
-}
-
 }  // namespace
 
 void AddSnapshot(CLI::App& app, GlobalOptions& global) {
@@ -155,13 +132,6 @@ void AddSnapshot(CLI::App& app, GlobalOptions& global) {
   snapshot->callback([&global, arguments] { Snapshot(global, *arguments); });
   CLI::App* list = app.add_subcommand("snapshots", "Lists this node's snapshots");
   list->callback([&global] { PrintSnapshots(global); });
-  CLI::App* restore =
-      app.add_subcommand("restore",
-                         "Merges a snapshot into a table on this node. Its successor is `tholos "
-                         "undrop TABLE --snapshot NAME --merge`");
-  restore->add_option("table", arguments->table, "KEYSPACE.TABLE")->required();
-  restore->add_option("name", arguments->name, "Name of the snapshot")->required();
-  restore->callback([&global, arguments] { Restore(global, *arguments); });
 }
 
 }  // namespace tholos::cli

@@ -20,7 +20,7 @@
 #include "cli/connection.h"
 #include "cli/consistency.h"
 #include "cli/options.h"
-#include "cli/session_client.h"
+#include "cli/pipeline.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -328,10 +328,10 @@ class Bench {
     const absl::Time end = start + absl::Seconds(options_.seconds);
     uint64_t sent = 0;
     {
-      std::vector<std::unique_ptr<SessionClient>> sessions;
+      std::vector<std::unique_ptr<Pipeline>> sessions;
       for (size_t i = 0; i < connections; ++i) {
         sessions.push_back(
-            std::make_unique<SessionClient>(global_, nodes_[i % nodes_.size()]->target()));
+            std::make_unique<Pipeline>(global_, nodes_[i % nodes_.size()]->target()));
       }
       const int in_flight_each =
           std::max<int>(1, options_.in_flight / static_cast<int>(connections));

@@ -123,7 +123,7 @@ class Node : public pb::Tholos::Service, public pb::Admin::Service {
       answer->mutable_error()->set_code(grpc::StatusCode::INVALID_ARGUMENT);
     } else if (rows.size() > batch_rows_max_) {
       answer->mutable_error()->set_code(grpc::StatusCode::INVALID_ARGUMENT);
-      answer->mutable_error()->set_message("Batch too large");
+      answer->mutable_error()->mutable_detail()->set_cause(v1::ErrorDetail::BATCH_TOO_LARGE);
       answer->mutable_error()->mutable_detail()->set_kind(v1::ErrorDetail::INVALID);
     } else {
       answer->mutable_execute();

@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/checksum.h"
 #include "cli/consistency.h"
-#include "cli/session_client.h"
+#include "cli/pipeline.h"
 
 namespace tholos::cli {
 namespace {
@@ -118,7 +118,7 @@ absl::Status NewRows::LookUp(const std::vector<LoadRow*>& rows) {
     const absl::MutexLock lock(&mutex);
     return failure.ok() && !options_.interrupted();
   };
-  SessionClient session(global_, connection_.target());
+  Pipeline session(global_, connection_.target());
   const v1::Consistency level = LevelOfLookups(options_);
   for (size_t i = 0; i < rows.size() && goes_on(); ++i) {
     v1::SessionCall call;

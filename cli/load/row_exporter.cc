@@ -15,8 +15,8 @@
 #include "base/status_macros.h"
 #include "cli/consistency.h"
 #include "cli/load/value_text.h"
+#include "cli/pipeline.h"
 #include "cli/progress.h"
-#include "cli/session_client.h"
 #include "client/column_type.h"
 #include "data/key.h"
 #include "data/types/elements.h"
@@ -49,7 +49,7 @@ class Exporter {
     ranges_ = CutTokens(first, last, kRanges);
     ProgressBar bar(ranges_.size());
     {
-      SessionClient session(global_, connection_.target());
+      Pipeline session(global_, connection_.target());
       session_ = &session;
       for (size_t i = 0; i < ranges_.size() && !Stopped(); ++i) {
         while (!BelowOrStopped(options_.ranges_at_once)) Show(&bar);
@@ -314,7 +314,7 @@ class Exporter {
   std::vector<std::string> names_;  // of the fields
   std::atomic<bool> lost_ttls_ = false;
   std::vector<std::pair<int64_t, int64_t>> ranges_;
-  SessionClient* session_ = nullptr;
+  Pipeline* session_ = nullptr;
   absl::Mutex mutex_;
   std::unique_ptr<TextSink> sink_ ABSL_GUARDED_BY(mutex_);
   int open_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -25,7 +25,7 @@
 #include "cli/connection.h"
 #include "cli/load/csv.h"
 #include "cli/load/value_text.h"
-#include "cli/session_client.h"
+#include "cli/pipeline.h"
 #include "cli/shell/shell_words.h"
 
 namespace tholos::cli {

@@ -94,7 +94,7 @@ void RowSender::Send(LoadRow row) {
   if (!row.request_id.empty()) request->set_request_id(row.request_id);
   AddValuesOfRaw(row.values, request);
   const size_t bytes = call.ByteSizeLong();
-  SessionClient& session = sessions_.front();
+  Pipeline& session = sessions_.front();
   session.WaitBelow(bytes_in_flight_ + bytes <= kLoadBytesInFlightMax ? singles_in_flight_ : 1);
   bytes_in_flight_ += bytes;
   ++row.attempts;
@@ -131,7 +131,7 @@ std::vector<LoadRow*> RowSender::WriteBatches(const BatchPlan& plan) {
     if (session == sessions_.size()) sessions_.emplace_back(global_, target_);
     SubmitBatch(sessions_[session], plan.batches[i], &outcomes[i]);
   }
-  for (SessionClient& session : sessions_) session.WaitBelow(1);
+  for (Pipeline& session : sessions_) session.WaitBelow(1);
 
   std::vector<LoadRow*> singles = plan.singles;
   std::vector<uint64_t> numbers;
@@ -154,7 +154,7 @@ std::vector<LoadRow*> RowSender::WriteBatches(const BatchPlan& plan) {
 }
 
 // The outcome is kOutOfRange if the batch was too large for the node.
-void RowSender::SubmitBatch(SessionClient& session, const std::vector<LoadRow*>& rows,
+void RowSender::SubmitBatch(Pipeline& session, const std::vector<LoadRow*>& rows,
                             absl::StatusCode* outcome) {
   v1::SessionCall call;
   v1::BatchRequest* batch = call.mutable_batch();

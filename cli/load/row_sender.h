@@ -15,7 +15,7 @@
 #include "cli/load/load_progress.h"
 #include "cli/load/row_batches.h"
 #include "cli/load/row_loader.h"
-#include "cli/session_client.h"
+#include "cli/pipeline.h"
 
 namespace tholos::cli {
 
@@ -54,8 +54,7 @@ class RowSender {
   absl::Status failure() const;
 
  private:
-  void SubmitBatch(SessionClient& session, const std::vector<LoadRow*>& rows,
-                   absl::StatusCode* outcome);
+  void SubmitBatch(Pipeline& session, const std::vector<LoadRow*>& rows, absl::StatusCode* outcome);
   // Returns the rows that remain to be sent by themselves.
   std::vector<LoadRow*> WriteBatches(const BatchPlan& plan);
   void HandleError(LoadRow row, const tholos::v1::Error& error);
@@ -85,7 +84,7 @@ class RowSender {
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);
   // These are last, because their callbacks use the members above. Single rows all go through the first,
   // which keeps their order.
-  std::deque<SessionClient> sessions_;
+  std::deque<Pipeline> sessions_;
 };
 
 }  // namespace tholos::cli

@@ -55,7 +55,6 @@ void Purge(const GlobalOptions& global, const PurgeArguments& arguments) {
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + global.timeout() + absl::Seconds(25)));
     const grpc::Status status = connection.admin().Purge(&context, request, &purge);
-    if (status.error_code() == grpc::UNIMPLEMENTED) Fail("the node needs release 0.6 for this");
     if (status.error_code() == grpc::INVALID_ARGUMENT) Fail(connection.Explain(status));
     if (!status.ok()) fail(connection.Explain(status));
     request.set_id(purge.id());

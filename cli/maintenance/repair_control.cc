@@ -35,8 +35,7 @@ struct TableRepairs {
   void Add(const v1::TableRepairStatus& status, const std::string& node) {
     overdue |= status.overdue();
     // A loss of rows matters more than what another node waits for.
-    const bool lost =
-        status.has_rows_lost() ? status.rows_lost() : status.problem().starts_with("rows ");
+    const bool lost = status.rows_lost();
     rows_lost |= lost;
     if (problem.empty() || lost) problem = status.problem();
     if (!status.incomplete().empty())
@@ -139,8 +138,6 @@ void ConfirmDisks(const GlobalOptions& global) {
       [&request](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
         v1::SetRepairResponse response;
         grpc::Status status = connection.admin().SetRepair(context, request, &response);
-        if (status.ok() && !response.disk_confirmed())
-          status = {grpc::StatusCode::FAILED_PRECONDITION, "it needs release 0.5 for this"};
         if (status.ok()) std::cout << "The disk of " << node.address << " is confirmed.\n";
         return status;
       });

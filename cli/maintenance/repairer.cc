@@ -11,7 +11,6 @@
 #include "absl/time/clock.h"
 #include "cli/interrupt.h"
 #include "cli/json_output.h"
-#include "proto/admin_relay.h"
 
 namespace tholos::cli {
 namespace {
@@ -45,7 +44,7 @@ pb::GetStatusResponse StatusOfCluster(const GlobalOptions& global) {
 
 std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global,
                                               const pb::GetStatusResponse& status) {
-  const bool relays = IsSocket(global.host) && status.format_level() >= kAdminRelayLevel;
+  const bool relays = IsSocket(global.host);
   std::map<std::string, RepairNode> nodes;
   for (const pb::NodeStatus& node : status.nodes()) {
     const bool is_contacted = node.host_id() == status.host_id();
@@ -82,10 +81,6 @@ NodeResponses OnEveryNode(const GlobalOptions& global,
     ReportJsonOf("missing_nodes", node.address, JsonText(connection.Explain(status)));
     ++responses.failed;
   }
-  const auto is_remote = [](const auto& node) { return !IsSocket(node.second.host); };
-  if (responses.failed > 0 && IsSocket(global.host) && std::ranges::any_of(nodes, is_remote))
-    std::cerr << "tholos: until the upgrade is final, the socket admits you only to its own node. "
-                 "The others may need --user, --password-file and --ca\n";
   return responses;
 }
 
@@ -172,7 +167,6 @@ RepairTotals RangeRepairer::Run(pb::RepairRangeRequest request) {
   RepairTotals totals;
   request.set_bytes_per_second(static_cast<uint64_t>(bytes_per_second_));
   do {
-    const absl::Time start = absl::Now();
     const pb::RepairRangeResponse step = Step(request);
     totals.partitions += step.partitions();
     totals.rows += step.rows();
@@ -186,11 +180,6 @@ RepairTotals RangeRepairer::Run(pb::RepairRangeRequest request) {
                   << static_cast<int>(100 * step.share_done()) << " %, " << totals.rows << " rows"
                   << std::flush;
       }
-    }
-    // During a rolling upgrade the node reads at ALL, reports no progress and leaves the pace to its client.
-    if (bytes_per_second_ > 0 && step.share_done() == 0 && step.bytes_moved() == 0) {
-      absl::SleepFor(start + absl::Seconds(static_cast<double>(step.bytes()) / bytes_per_second_) -
-                     absl::Now());
     }
     if (Interrupted()) Fail("interrupted; only part of the range is repaired");
   } while (!request.cursor().empty());

@@ -7,7 +7,6 @@
 #include "cli/json_output.h"
 #include "cli/maintenance/repairer.h"
 #include "cli/table.h"
-#include "proto/admin_relay.h"
 
 namespace tholos::cli {
 namespace {
@@ -29,8 +28,6 @@ std::string CallForSettings(const GlobalOptions& global, bool cluster,
                         const RepairNode& node) {
     v1::Settings response;
     grpc::Status status = (connection.admin().*method)(context, request, &response);
-    if (status.error_code() == grpc::UNIMPLEMENTED)
-      status = {grpc::UNIMPLEMENTED, "the node needs release 0.5 for this"};
     if (!status.ok() &&
         (!cluster || (nodes_by_row.empty() && status.error_code() == grpc::INVALID_ARGUMENT)))
       Fail(connection.Explain(status));
@@ -70,16 +67,6 @@ void FailIfAny(const std::string& missing) {
 
 // Where nothing can be stored, the nodes that answer still get the values, until they restart.
 void ChangeForCluster(const GlobalOptions& global, const v1::SetSettingsRequest& temporary) {
-  const auto set_on_each = [&] {
-    return CallForSettings(global, true, &v1::Admin::Stub::SetSettings, temporary);
-  };
-  if (StatusOfCluster(global).format_level() < kAdminRelayLevel) {
-    FailIfAny(set_on_each());
-    if (temporary.values().empty()) return;
-    std::cerr << "tholos: the change holds only until each node restarts. Settings are stored once "
-                 "the upgrade to release 0.6 is final\n";
-    return;
-  }
   v1::SetSettingsRequest request = temporary;
   request.set_stored(true);
   Connection connection(global);
@@ -95,7 +82,8 @@ void ChangeForCluster(const GlobalOptions& global, const v1::SetSettingsRequest&
         absl::StrCat("the change may not be stored (", status.error_message(), "). ");
     if (temporary.values().empty())
       Fail(failure + "Until it is, `tholos settings set` gives the nodes other values");
-    set_on_each();  // It names the nodes that have not answered.
+    CallForSettings(global, true, &v1::Admin::Stub::SetSettings,
+                    temporary);  // It names the nodes that have not answered.
     Fail(failure + "The nodes above have it until they restart");
   }
   v1::GetSettingsRequest names;

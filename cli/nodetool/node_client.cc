@@ -13,9 +13,6 @@ void NodeClient::Fail(const grpc::Status& status) const {
     throw Failure(1, absl::StrCat("nodetool: Failed to connect to '", connection_.target(), "' - ",
                                   client::WithTlsAdvice(status.error_message())));
   }
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    throw Failure(2, "error: the node runs an older release, which does not have this");
-  }
   throw Failure(2, absl::StrCat("error: ", connection_.Explain(status)));
 }
 

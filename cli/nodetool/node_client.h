@@ -43,18 +43,6 @@ class NodeClient {
     return CallWith(context, method, request);
   }
 
-  // The same, but a node of a release without the method gives an empty response.
-  template <typename Request, typename Response>
-  Response CallIfKnown(grpc::Status (pb::Admin::Stub::*method)(grpc::ClientContext*, const Request&,
-                                                               Response*),
-                       const Request& request) {
-    grpc::ClientContext context;
-    Response response;
-    const grpc::Status status = (connection_.admin().*method)(&context, request, &response);
-    if (!status.ok() && status.error_code() != grpc::StatusCode::UNIMPLEMENTED) Fail(status);
-    return response;
-  }
-
   bool shows_ports() const { return print_port_; }
   // "10.0.0.1:7000" as it is shown.
   std::string Shown(const std::string& address) const;

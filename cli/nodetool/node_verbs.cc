@@ -69,7 +69,7 @@ std::string LevelOf(const std::string& level) {
 void Drain(NodeClient& node, const Arguments&) {
   if (!node.Call(&pb::Admin::Stub::GetNode).mode().starts_with("DRAIN")) {
     try {
-      const pb::StopCheck check = node.CallIfKnown(&pb::Admin::Stub::GetStopCheck, {});
+      const pb::StopCheck check = node.CallLong(&pb::Admin::Stub::GetStopCheck);
       if (!check.nodes().empty() && !check.can_stop())
         std::cerr << "Warning: " << StopCheckText(check);
     } catch (const Failure& failure) {

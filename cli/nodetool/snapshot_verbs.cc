@@ -100,12 +100,7 @@ void Snapshot(NodeClient& node, const Arguments& arguments) {
     request.set_table(table.table);
     request.set_name(name);
     request.set_ttl_seconds(static_cast<uint32_t>(ttl_seconds));
-    if (node.CallLong(&pb::Admin::Stub::Snapshot, request).snapshot().expires_millis() == 0 &&
-        ttl_seconds > 0)
-      throw Failure(2,
-                    "error: the node runs an earlier release, which ignores --ttl. Clear the "
-                    "incomplete snapshot " +
-                        name);
+    node.CallLong(&pb::Admin::Stub::Snapshot, request);
   }
   std::cout << "Snapshot directory: " << name << "\n";
 }

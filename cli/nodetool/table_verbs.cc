@@ -104,7 +104,7 @@ void Cleanup(NodeClient& node, const Arguments& arguments) {
   bool pending = false;
   for (const TableName& table : Tables(node, arguments)) {
     const auto response =
-        node.CallIfKnown(&pb::Admin::Stub::Cleanup, RequestFor<pb::CleanupRequest>(table));
+        node.CallLong(&pb::Admin::Stub::Cleanup, RequestFor<pb::CleanupRequest>(table));
     freed += response.freed_bytes();
     pending |= response.pending();
   }

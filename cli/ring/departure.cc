@@ -35,8 +35,7 @@ std::string HostToWatch(const std::string& host, const pb::GetStatusResponse& st
   const auto leaves = [&departures](const std::string& host_id) {
     return std::ranges::count(departures, host_id, &Departure::host_id) > 0;
   };
-  // A node of an earlier release stops as soon as it has left.
-  if (!leaves(status.host_id()) || (IsSocket(host) && status.format_level() != 0)) return host;
+  if (!leaves(status.host_id()) || IsSocket(host)) return host;
   std::string other = host;
   for (const pb::NodeStatus& node : status.nodes()) {
     if (node.up() && !leaves(node.host_id()) && (node.state() == "NORMAL" || other == host))

@@ -38,8 +38,6 @@ TEST(Departure, IsWatchedThroughANodeThatStaysOrThroughTheSocket) {
   pb::GetStatusResponse status = Status("NORMAL");
   const Departure self(status, "");
   EXPECT_EQ(HostToWatch("host-a", status, {self}), "host-b:9043");
-  EXPECT_EQ(HostToWatch("./tholos.sock", status, {self}), "host-b:9043");
-  status.set_format_level(12);
   EXPECT_EQ(HostToWatch("./tholos.sock", status, {self}), "./tholos.sock");
   status.mutable_nodes(2)->set_up(true);
   EXPECT_EQ(HostToWatch("host-a", status, {self, Departure(status, "c")}), "host-b:9043");

@@ -71,7 +71,7 @@ void PrintJobs(Connection& connection) {
 
 void PrintFailingJobs(Connection& connection) {
   absl::StatusOr<ViewContents> view = ReadView(connection, "jobs");
-  if (absl::IsUnimplemented(view.status()) || absl::IsPermissionDenied(view.status())) return;
+  if (absl::IsPermissionDenied(view.status())) return;
   if (!view.ok()) {
     std::cerr << "warning: the background jobs are unknown: " << view.status().message() << "\n";
     return;

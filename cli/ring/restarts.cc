@@ -24,13 +24,6 @@ struct CanStopOptions {
   double timeout_seconds = 600;
 };
 
-void ExpectAnswer(const Connection& connection, const grpc::Status& status,
-                  const std::string& hint = "") {
-  if (status.error_code() == grpc::UNIMPLEMENTED)
-    Fail("this node runs a release before 0.6: ask an upgraded one with --host" + hint);
-  if (!status.ok()) Fail(connection.Explain(status));
-}
-
 void CanStop(const GlobalOptions& global, const CanStopOptions& options) {
   v1::GetStopCheckRequest request;
   request.mutable_nodes()->Assign(options.nodes.begin(), options.nodes.end());
@@ -51,7 +44,7 @@ void CanStop(const GlobalOptions& global, const CanStopOptions& options) {
                                         : status.error_code() == grpc::UNAVAILABLE ||
                                               status.error_code() == grpc::DEADLINE_EXCEEDED;
     if (!options.wait || !may_change || absl::Now() >= give_up) {
-      ExpectAnswer(connection, status);
+      if (!status.ok()) Fail(connection.Explain(status));
       ReportJson("check", check);
       std::cout << StopCheckText(check) << std::flush;
       if (check.can_stop()) return;
@@ -102,9 +95,8 @@ void CallUpgrade(const GlobalOptions& global,
   grpc::ClientContext context;
   connection.SetDeadline(&context);
   v1::Upgrade upgrade;
-  ExpectAnswer(connection, (connection.admin().*method)(&context, Request(), &upgrade),
-               ". To hold the level before any is upgraded, create the file hold-format-level in "
-               "the nodes' data directories");
+  const grpc::Status status = (connection.admin().*method)(&context, Request(), &upgrade);
+  if (!status.ok()) Fail(connection.Explain(status));
   ReportJson("upgrade", upgrade);
   PrintUpgrade(upgrade);
 }

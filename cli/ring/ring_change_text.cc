@@ -80,17 +80,15 @@ std::string FailureText(const v1::RingOutcome& outcome) {
 }  // namespace
 
 std::string PlanText(const v1::ChangeRingResponse& plan) {
-  const bool has_sizes = !plan.nodes().empty();  // A node of an earlier release tells none.
   std::vector<std::vector<std::string>> rows;
   for (const auto& move : plan.moves()) {
     rows.push_back({move.to(), move.from().empty() ? "no replica" : move.from(), move.keyspace(),
-                    ShareText(move.share())});
-    if (has_sizes) rows.back().push_back(SizeText(move.bytes()));
+                    ShareText(move.share()), SizeText(move.bytes())});
   }
-  std::vector<TableColumn> columns = {{"To"}, {"From"}, {"Keyspace"}, {"Of its tokens", true}};
-  if (has_sizes) columns.push_back({"Size", true});
+  std::vector<TableColumn> columns = {
+      {"To"}, {"From"}, {"Keyspace"}, {"Of its tokens", true}, {"Size", true}};
   if (rows.empty()) return "no data moves\n";
-  return RenderListing(columns, rows) + (has_sizes ? ForecastText(plan) : "");
+  return RenderListing(columns, rows) + ForecastText(plan);
 }
 
 std::string OutcomesText(const v1::GetRingChangeResponse& change, uint64_t id) {

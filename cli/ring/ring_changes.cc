@@ -127,9 +127,6 @@ void Change(const GlobalOptions& global, Action action, ChangeOptions options) {
   Connection connection(global);
   pb::GetStatusResponse nodes;
   grpc::Status status = GetNodes(connection, &nodes);
-  if (status.ok() && nodes.format_level() == 0 && (options.nodes.size() > 1 || options.weight != 0))
-    Fail(absl::StrCat("this node runs a release before 0.6, which ",
-                      options.weight != 0 ? "knows no weights" : "takes one node at a time"));
   pb::ChangeRingRequest request = RequestOf(action, options);
   request.mutable_more_nodes()->Add(options.nodes.begin() + 1, options.nodes.end());
   request.set_followed(IsSocket(global.host) && !options.no_wait);
@@ -218,8 +215,6 @@ void Tasks(const GlobalOptions& global, const TasksOptions& options) {
   while (true) {
     const grpc::Status status = GetChange(connection, &change);
     if (!status.ok()) Fail(connection.Explain(status));
-    if (options.id != 0 && change.epoch() == 0)
-      Fail("this node runs a release before 0.6, which keeps no ids");
     if (options.id == 0) builds = AskForIndexBuilds(connection);
     if (!first_epoch.has_value()) first_epoch = change.epoch();
     if (options.id == 0 && failure.empty()) failure = FailuresSince(change, *first_epoch);

@@ -43,8 +43,9 @@ void AddCql(CLI::App& app, GlobalOptions& global) {
       app.add_subcommand("cql", "Starts the CQL shell, or runs statements from -e, -f or a pipe");
   command->add_option("-e,--execute", options->statements, "Runs these statements");
   command->add_option("-f,--file", options->files, "Runs the statements of a file");
-  command->add_option("--encoding", options->shell.encoding,
-                      "Encoding of scripts, such as windows-1252; UTF-8 and UTF-16 are detected");
+  command->add_option(
+      "--encoding", options->shell.encoding,
+      "Encoding of scripts, such as windows-1252; default: UTF-8, or what a byte order mark says");
   command->add_flag("--continue", options->shell.continues,
                     "Goes on after a statement that fails, and then ends with exit code 1");
   command->add_option("-k,--keyspace", options->shell.keyspace, "The keyspace to start in");

@@ -121,10 +121,6 @@ absl::StatusOr<std::string> StrictDebezium::Line(const client::ChangeBatch& batc
                      ". Use the default format, or add --skip ", name,
                      " if the consumer may keep outdated rows"));
   };
-  // A node of release 0.4 does not name its static columns.
-  for (size_t i = key_size; change.kind == ChangeKind::kStatic && i < row.size(); ++i) {
-    if (row.raw(i).has_value()) return RefuseStatic(row.columns()[i].name);
-  }
   if (change.kind == ChangeKind::kStatic || (op == "t" && is_first) ||
       std::ranges::count(skipped, kind) > 0)
     return "";

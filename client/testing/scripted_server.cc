@@ -90,6 +90,7 @@ grpc::Status ScriptedServer::GetTopology(grpc::ServerContext*, const pb::Topolog
     node->set_up(true);
   }
   response->set_host_id(address_);
+  response->set_cluster_id("scripted");
   if (clock_ahead_.has_value())
     response->set_time_micros(absl::ToUnixMicros(absl::Now() + *clock_ahead_));
   return grpc::Status::OK;

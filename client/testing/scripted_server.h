@@ -40,7 +40,7 @@ class ScriptedServer final : public tholos::v1::Tholos::Service {
   const std::string& address() const { return address_; }
   // What GetTopology tells; all of them are up. By default this server alone.
   void SetNodes(std::vector<std::string> addresses);
-  // New streams report this number of shards. By default they report none, as in release 4c14128.
+  // New streams report this number of shards. By default they report none.
   void SetShards(int count);
   // GetTopology tells a time that is so far ahead of this host's. By default it tells none, as in release 0.6.
   void SetClockAhead(absl::Duration ahead);

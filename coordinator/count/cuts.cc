@@ -53,13 +53,8 @@ absl::StatusOr<CutReport> DecodeCutReport(std::string_view bytes) {
   return report;
 }
 
-bool MayFoldCounters(const ring::ClusterState& state) {
-  return state.transition().format_level >= ring::kGenerationsLevel;
-}
-
 base::Task<absl::Status> CounterCuts::Learn(bool needs_peer, base::Deadline deadline) {
-  if (incarnation_.IsCutConfirmed() || !MayFoldCounters(*shard_.cluster.state.Get()))
-    return base::Task<absl::Status>::Ready(absl::OkStatus());
+  if (incarnation_.IsCutConfirmed()) return base::Task<absl::Status>::Ready(absl::OkStatus());
   return Inquire(needs_peer, deadline);
 }
 
@@ -138,7 +133,7 @@ base::Task<absl::Status> CounterCuts::Prove(data::Timestamp wanted) {
 // The reports are in the order of the state's nodes.
 base::Task<absl::StatusOr<std::vector<CutReport>>> CounterCuts::AnnounceToAll(
     ring::ClusterState::Ptr state, data::Timestamp cut) {
-  if (!MayFoldCounters(*state) || state->Find(shard_.options.self) == nullptr)
+  if (state->Find(shard_.options.self) == nullptr)
     co_return absl::FailedPreconditionError("this node cannot fold counters now");
   const auto alive = shard_.cluster.liveness.Snapshot();
   std::vector<base::Task<absl::StatusOr<CutReport>>> asking;

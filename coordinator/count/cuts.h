@@ -43,9 +43,6 @@ std::string EncodeCutReport(const CutReport& report);
 // kDataLoss if it is malformed.
 absl::StatusOr<CutReport> DecodeCutReport(std::string_view bytes);
 
-// Returns false while a member runs a release that knows neither cuts nor folds.
-bool MayFoldCounters(const ring::ClusterState& state);
-
 // Confined to its shard.
 class CounterCuts {
  public:

@@ -50,9 +50,7 @@ base::Task<absl::Status> CounterFolder::EndLocalProposals(data::TableId table,
                                                           data::DecoratedKey key,
                                                           base::Deadline deadline) {
   const ring::ClusterState::Ptr state = shard_.cluster.state.Get();
-  if (state->transition().format_level < replica::kRetriesLevel ||
-      shard_.options.faults.Has("fold_ignores_local_proposals"))
-    co_return absl::OkStatus();
+  if (shard_.options.faults.Has("fold_ignores_local_proposals")) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(*state, table));
   THOLOS_CO_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
                              state->FindTokenReplicas(keyspace, key.token));
@@ -84,7 +82,6 @@ base::Task<absl::Status> CounterFolder::EndLocalProposals(data::TableId table,
 
 void CounterFolder::Request(const data::TableId& table, const data::DecoratedKey& key,
                             const std::vector<CrowdedRow>& rows) {
-  if (rows.empty() || !MayFoldCounters(*shard_.cluster.state.Get())) return;
   for (const CrowdedRow& row : rows) {
     if (waiting_.size() >= kWaitingMax) break;
     Waiting& waiting = waiting_[{table, key, row.clustering}];

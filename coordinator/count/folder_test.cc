@@ -67,13 +67,13 @@ class FoldedCounter {
     Empty(node, ClockTable().id);
     Restart(node);
   }
-  void ChangeRing(uint32_t format_level = ring::kGenerationsLevel) {
+  void ChangeRing() {
     const ring::ClusterState::Ptr first = cluster.state();
     std::vector<ring::NodeInfo> nodes;
     for (const auto& [id, node] : first->nodes()) nodes.push_back(node);
     ++epoch_;
-    state_ = ring::ClusterState::Make(epoch_, std::move(nodes), first->schema_ptr(),
-                                      {.epoch = epoch_, .format_level = format_level});
+    state_ =
+        ring::ClusterState::Make(epoch_, std::move(nodes), first->schema_ptr(), {.epoch = epoch_});
     cluster.Become(state_, {0, 1, 2});
   }
   void Settle() { cluster.RunFor(absl::Seconds(2)); }
@@ -154,21 +154,6 @@ TEST(FolderTest, FoldingEndsWhenNothingHappens) {
   const double folds = folds_after_load();
   EXPECT_GT(folds, 0);
   EXPECT_EQ(folds_after_load(), folds);
-}
-
-TEST(FolderTest, NothingIsFoldedDuringAnUpgrade) {
-  FoldedCounter counter;
-  for (int round = 0; round < 3; ++round) {
-    counter.ChangeRing(ring::kGenerationsLevel - 1);
-    counter.AddOneAtEach();
-  }
-  counter.Settle();
-  EXPECT_EQ(counter.Cells(0), 9U);
-  counter.ChangeRing();
-  ASSERT_TRUE(counter.Add(0, 1).ok());
-  counter.Settle();
-  EXPECT_LE(counter.Cells(0), 2U);
-  EXPECT_EQ(counter.Value(), 10);
 }
 
 // The node has forgotten the fold and the cut, and its clock shows a time before both.

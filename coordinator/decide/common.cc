@@ -33,9 +33,9 @@ bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView&
 absl::StatusOr<uint64_t> LocalInstance(ClusterView& cluster) {
   const ring::ClusterState& state = *cluster.state.Get();
   const ring::DatacenterId own = state.DatacenterOf(cluster.self);
-  if (state.transition().format_level < replica::kRetriesLevel || own >= state.datacenters().size())
+  if (own >= state.datacenters().size())
     return base::InvalidRequest(
-        "at a local level, this write with a request_time needs all nodes upgraded to release 0.6");
+        "this node is in no datacenter of the ring, so it cannot take a local level");
   return replica::InstanceOf(state.datacenters()[own]);
 }
 

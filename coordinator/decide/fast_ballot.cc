@@ -24,8 +24,7 @@ bool AllowsFastBallot(ShardContext& shard, const ReplicaPlan& plan) {
   };
   return (acceptors == 1 || acceptors == 3) && plan.targets.front().node == shard.options.self &&
          plan.dead.empty() && plan.needs.size() == 1 && plan.needs.front() == (acceptors / 2) + 1 &&
-         std::ranges::all_of(plan.targets, is_steady) &&
-         shard.cluster.state.Get()->transition().format_level >= replica::kPrepareAcceptLevel;
+         std::ranges::all_of(plan.targets, is_steady);
 }
 
 data::Timestamp FastBallotOffset(const ReplicaPlan& plan) {

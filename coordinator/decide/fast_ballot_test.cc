@@ -262,18 +262,11 @@ TEST(FastBallot, ThePromiseSurvivesAPowerLossOnceAProposalHasLeft) {
   EXPECT_FALSE(promised({"own_promise_skipped"}));
 }
 
-TEST(FastBallot, IsNotUsedWithFiveReplicasADeadOneOrAnOlderNode) {
+TEST(FastBallot, IsNotUsedWithFiveReplicasOrADeadOne) {
   FastBallotCluster five({.nodes = 5, .replication_factor = 5});
   FastBallotCluster dead;
   dead.SetAlive({0, 1});
-  FastBallotCluster older;
-  std::vector<ring::NodeInfo> nodes;
-  const ring::ClusterState::Ptr state = older.state();
-  for (const auto& [id, node] : state->nodes()) nodes.push_back(node);
-  older.Become(ring::ClusterState::Make(2, std::move(nodes), state->schema_ptr(),
-                                        {.format_level = replica::kPrepareAcceptLevel - 1}),
-               {0, 1, 2});
-  for (FastBallotCluster* cluster : {&five, &dead, &older}) {
+  for (FastBallotCluster* cluster : {&five, &dead}) {
     EXPECT_EQ(cluster->InsertIfRows(0, "a"), Applied(true));
     EXPECT_EQ(cluster->Sent(rpc::kPrepareAcceptVerb), 0);
   }

@@ -588,8 +588,7 @@ base::Task<absl::Status> Proposer::WriteChosen(data::Mutation chosen, Consistenc
 
 base::Task<void> Proposer::Hold(Deciding deciding, uint64_t reader, absl::Duration time) {
   absl::StatusOr<Rows> rows = Plan(deciding);
-  if (!rows.ok() || shard_.cluster.state.Get()->transition().format_level < replica::kHoldLevel)
-    co_return;
+  if (!rows.ok()) co_return;
   const auto round =
       HoldRound::Begin(shard_, acceptor_, std::move(rows->plan),
                        {deciding.place.table, deciding.place.key.token, reader, time},

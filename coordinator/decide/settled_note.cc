@@ -52,7 +52,7 @@ base::Task<bool> ApplyOnAcceptors(ShardContext& shard, const ReplicaPlan& plan,
 base::Task<void> SendSettledNote(ShardContext& shard, ReplicaPlan plan, SettledNote note,
                                  base::Deadline deadline) {
   const bool single = plan.targets.size() == 1 && plan.dead.empty();
-  if (!single && shard.cluster.state.Get()->transition().format_level >= ring::kGenerationsLevel) {
+  if (!single) {
     const bool all_have_it = co_await ApplyOnAcceptors(
         shard, plan, replica::MakeLastingProposal(note.place, note.ballot, note.proposal), &note,
         deadline);

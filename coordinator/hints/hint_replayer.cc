@@ -250,7 +250,8 @@ replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint
       replica::RestartTtls(&mutation->update, deps_.clock.WallSeconds());
     if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds())) {
       metrics.dropped_old.Add();
-      deps_.store.NeedsRepair(target, *write, kValuesOutlivedGrace, hint.created_micros);
+      deps_.store.NeedsRepair(target, *write, "a hint was older than gc_grace_seconds",
+                              hint.created_micros);
     }
     if (mutation->update.IsEmpty()) return nullptr;
     write = replica::Write::Again(*mutation);

@@ -61,8 +61,7 @@ struct HintReplayer::Message {
 std::vector<ring::NodeId> HintReplayer::RelaysTo(const ring::NodeId& target) const {
   const ring::ClusterState::Ptr state = deps_.cluster.Get();
   std::vector<ring::NodeId> nodes = NodesOfDatacenterTarget(*state, target);
-  if (state->Find(target) != nullptr && state->transition().format_level >= rpc::kDatacentersLevel)
-    nodes = {target};
+  if (state->Find(target) != nullptr) nodes = {target};
   std::erase_if(nodes, [&](const ring::NodeId& node) {
     return !IsAlive(node) || state->DatacenterOf(node) == state->DatacenterOf(deps_.self);
   });

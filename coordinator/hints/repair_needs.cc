@@ -24,10 +24,6 @@ std::string KeyOf(const ring::NodeId& node, const data::TableId& table, data::To
 
 data::Token LastOf(data::Token end) { return end == data::kMinToken ? kLastToken : end; }
 
-bool IsWorse(std::string_view why, std::string_view before) {
-  return before == kValuesOutlivedGrace && why != before;
-}
-
 }  // namespace
 
 RepairNeeds::RepairNeeds(Deps deps)
@@ -99,7 +95,7 @@ void RepairNeeds::NoteAll(const ring::NodeId& node, std::string_view why,
 void RepairNeeds::NoteToken(const ring::NodeId& node, const data::TableId& table, data::Token token,
                             std::string_view why, int64_t since_micros) {
   if (Mark* mark = Find(node, table, token);
-      mark != nullptr && mark->since_micros <= since_micros && !IsWorse(why, mark->why)) {
+      mark != nullptr && mark->since_micros <= since_micros) {
     mark->noted = ++last_noted_;
     return;
   }
@@ -136,9 +132,7 @@ void RepairNeeds::Note(const ring::NodeId& node, const data::TableId& table,
   const bool added = Add(node, table, LastOf(range.end),
                          {range.start, since_micros, std::string(why), ++last_noted_});
   Mark& mark = known_.at({node, table}).at(LastOf(range.end));
-  const bool worse = IsWorse(why, mark.why);
-  if (!added && mark.since_micros <= since_micros && !worse) return;
-  if (worse) mark.why = why;
+  if (!added && mark.since_micros <= since_micros) return;
   mark.since_micros = std::min(mark.since_micros, since_micros);
   // Above what was cleared, also if the clock stands still.
   mark.stored = last_micros_ = std::max(last_micros_ + 1, deps_.clock.WallMicros());

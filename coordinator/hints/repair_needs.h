@@ -43,10 +43,6 @@ struct RepairNeed {
   uint64_t noted = 0;        // greater each time that it is noted anew
 };
 
-// The reason of a need whose node received all deletions and lacks only values. Such a node cannot bring
-// a deleted row back, so it may start however old the need is (repair/missed_writes.h).
-inline constexpr std::string_view kValuesOutlivedGrace = "a hint was older than gc_grace_seconds";
-
 // Confined to shard 0, but for NoteWrite and NoteAll, which are for all shards.
 class RepairNeeds {
  public:
@@ -80,10 +76,6 @@ class RepairNeeds {
 
   size_t ranges() const { return count_; }
 
-  // The latest wall time at which an earlier release can have purged tombstones here, if that is known.
-  std::optional<int64_t> last_purge_micros() const { return last_purge_micros_; }
-  void set_last_purge_micros(std::optional<int64_t> micros) { last_purge_micros_ = micros; }
-
   std::vector<RepairNeed> List() const;
   // What List showed was repaired since. OK: it is forgotten, also on disk. kNotFound: there is no
   // such need; kAborted: writes of it were dropped since (it was `noted` again), so that it stays.
@@ -112,7 +104,6 @@ class RepairNeeds {
   data::TokenRange RangeOf(const data::TableId& table, data::Token token) const;
 
   const Deps deps_;
-  std::optional<int64_t> last_purge_micros_;
   replica::OwnTable table_;
   absl::btree_map<std::pair<ring::NodeId, data::TableId>, Ranges> known_;
   size_t count_ = 0;

@@ -72,9 +72,8 @@ ReadMemory::Room ShareBatchBytes(ShardContext& shard, std::vector<KeyRead>* read
 
 }  // namespace
 
-bool CanBatchReads(ShardContext& shard, const RequestOptions& options) {
-  return options.trace == nullptr && !options.background && !IsSerial(options.consistency) &&
-         shard.cluster.state.Get()->transition().format_level >= rpc::kReadManyLevel;
+bool CanBatchReads(const RequestOptions& options) {
+  return options.trace == nullptr && !options.background && !IsSerial(options.consistency);
 }
 
 base::Task<ReadPages> ReadInBatches(ShardContext& shard, std::vector<KeyRead> reads,

@@ -11,7 +11,7 @@
 
 namespace tholos::coordinator {
 
-bool CanBatchReads(ShardContext& shard, const RequestOptions& options);
+bool CanBatchReads(const RequestOptions& options);
 // REQUIRES: CanBatchReads, and there is a read.
 base::Task<ReadPages> ReadInBatches(ShardContext& shard, std::vector<KeyRead> reads,
                                     RequestOptions options);

@@ -89,9 +89,7 @@ class Repairing {
   // A value of any age may have been deleted and purged, because the grace period may have been shorter than it is now.
   base::Task<absl::Status> CheckSources(ring::NodeId target,
                                         const std::vector<data::Partition>& updates) {
-    const ring::ClusterState::Ptr state = shard_.cluster.holder.Get();
-    if (repair_.sources.empty() || state->transition().format_level < rpc::kRepairSourceLevel ||
-        shard_.options.faults.Has("repair_source_unchecked"))
+    if (repair_.sources.empty() || shard_.options.faults.Has("repair_source_unchecked"))
       co_return absl::OkStatus();
     std::vector<data::Token> tokens;
     for (const data::Partition& update : updates) {

@@ -12,6 +12,7 @@
 #include "coordinator/trace.h"
 #include "coordinator/views/entries.h"
 #include "replica/unconfirmed_result.h"
+#include "ring/features.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -343,7 +344,7 @@ class ReplicaSetRead {
   // Some replica did, whose rows the tombstones of others may cover.
   bool stopped_at_row_limit_ = false;
   const bool results_are_marked_ =
-      shard_.cluster.state.last()->transition().format_level >= replica::kUnconfirmedResultsLevel;
+      feature::kUnconfirmedResults.IsOnAt(shard_.cluster.state.last()->transition().format_level);
   // Its static row is live, no live row of it was found so far, and the command's `after` lies in it.
   std::optional<data::Partition> undecided_;
   ReadMemory::Room undecided_room_;

@@ -362,8 +362,7 @@ base::Task<absl::StatusOr<bool>> Scanner::Scan(const ScanRequest& request, Reque
   ShardContext& shard = deps_.shard;
   const base::Gate::Holder inside = shard.work.requests.Enter();
   const base::Semaphore::Units memory = memory_.TryAcquire(ScanLaneBytes(request.command.output));
-  const bool known = shard.cluster.holder.Get()->transition().format_level >= data::kScanLevel;
-  if (!inside || !memory || !known || IsSerial(options.consistency)) co_return false;
+  if (!inside || !memory || IsSerial(options.consistency)) co_return false;
   options.deadline = EffectiveDeadline(shard, options.deadline);
   const base::MonotonicTime start = shard.clock.Now();
   data::TableId table = request.command.table;

@@ -95,7 +95,7 @@ void Transactor::Guard(const Transaction& transaction, Attempt& attempt) {
 bool Transactor::MayLockAtOnce(const Attempt& attempt) {
   const base::MonotonicTime now = shard_.clock.Now();
   return !attempt.in_order && attempt.lock_order.size() > 1 && attempt.record.anchors.size() == 1 &&
-         shard_.cluster.state.Get()->transition().format_level >= kTransactionShortcutsLevel &&
+
          std::ranges::none_of(attempt.lock_order, [&](size_t i) {
            return contended_.Has(attempt.places[i].key.token, now);
          });

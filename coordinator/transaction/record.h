@@ -11,10 +11,6 @@
 
 namespace tholos::coordinator {
 
-inline constexpr uint32_t kTransactionsLevel = 11;
-// From this level on, whoever finishes a transaction keeps later ballots above its record's timestamp.
-inline constexpr uint32_t kTransactionShortcutsLevel = 12;
-
 struct TransactionRecord {
   base::Uuid id;         // of one attempt
   uint64_t epoch = 0;    // A node of this epoch knows all the tables.

@@ -144,8 +144,7 @@ base::Task<absl::StatusOr<Resolver::Outcome>> Resolver::Conclude(const Transacti
                                                                  size_t anchor, Aim aim) {
   Ballots run{record, anchor, aim, About(record.anchors[anchor])};
   run.attempts.latest = latest_;
-  if (aim == Aim::kCommit && !helps_ && record.anchors.size() == 1 && HasTime() &&
-      shard_.cluster.state.Get()->transition().format_level >= kTransactionShortcutsLevel) {
+  if (aim == Aim::kCommit && !helps_ && record.anchors.size() == 1 && HasTime()) {
     THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<Outcome> outcome,
                                co_await CommitWithoutPrepare(&run));
     if (outcome.has_value()) co_return *outcome;

@@ -50,9 +50,6 @@ base::Task<absl::Status> Transactor::Run(Transaction transaction, RequestOptions
                transaction.reads.size() <= Transaction::kPartitionsMax);
   const base::MonotonicTime start = shard_.clock.Now();
   const ring::ClusterState& state = *shard_.cluster.state.Get();
-  if (state.transition().format_level < kTransactionsLevel)
-    co_return base::InvalidRequest(
-        "a transaction over several partitions needs all nodes upgraded to release 0.4");
   if (transaction.serial != ConsistencyLevel::kSerial &&
       !std::ranges::all_of(transaction.reads, [&state](const data::ReadCommand& read) {
         return ring::IsInOneDatacenter(state, read.table);

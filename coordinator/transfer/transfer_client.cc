@@ -22,7 +22,6 @@ std::string BeginTransfer(TransferKind kind) { return {static_cast<char>(kind)};
 bool TransferClient::IsLeaving() const {
   if (deps_.faults.Has("hints_left_behind")) return false;
   const ring::ClusterState::Ptr state = deps_.cluster.Get();
-  if (state->transition().format_level < ring::kGenerationsLevel) return false;
   const ring::NodeInfo* self = state->Find(deps_.self);
   if (self == nullptr) return !state->nodes().empty();
   return self->status == ring::NodeStatus::kLeaving && state->transition().switched;

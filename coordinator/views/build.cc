@@ -66,13 +66,10 @@ base::Task<absl::Status> ViewUpkeep::Build(data::ViewPtr view) {
 
 base::Task<absl::Status> ViewUpkeep::BuildPart(data::ViewPtr view, Crew crew,
                                                replica::TokenSet tokens, base::Deadline pause_at) {
-  const bool quorums_do =
-      !view->build.complete &&
-      deps_.shard.cluster.state.Get()->transition().format_level >= kBuildSitesLevel;
   replica::TokenSet by_all;
   replica::TokenSet by_quorums;
   absl::Status status = co_await BuildTokens(view, tokens, crew.all(), pause_at, &by_all);
-  if (!status.ok() && !absl::IsInvalidArgument(status) && quorums_do) {
+  if (!status.ok() && !absl::IsInvalidArgument(status) && !view->build.complete) {
     const bool by_one = deps_.shard.options.faults.Has("view_built_by_one");
     status = co_await BuildTokens(view, replica::Minus(tokens, by_all),
                                   by_one ? ConsistencyLevel::kOne : ConsistencyLevel::kEachQuorum,

@@ -26,7 +26,7 @@ BuildProgress DecodeProgress(std::string_view bytes) {
 
 std::vector<std::string> SitesOf(const ring::ClusterState& state, const std::string& keyspace) {
   const auto strategy = state.StrategyOf(keyspace);
-  if (!strategy.ok() || state.transition().format_level < kBuildSitesLevel) return {""};
+  if (!strategy.ok()) return {""};
   std::set<std::string> staffed;
   for (const auto& [id, node] : state.nodes())
     if (node.status == ring::NodeStatus::kNormal) staffed.insert(node.datacenter);

@@ -13,9 +13,6 @@
 
 namespace tholos::coordinator {
 
-// Before this format level, a build has one site and needs all replicas.
-inline constexpr uint32_t kBuildSitesLevel = 13;
-
 std::vector<std::string> SitesOf(const ring::ClusterState& state, const std::string& keyspace);
 
 struct BuildProgress {

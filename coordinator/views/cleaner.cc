@@ -56,9 +56,7 @@ int64_t EntryCleaner::PastSeconds() const {
 size_t EntryCleaner::EntriesAtOnce(const data::View& view) const {
   const ring::ClusterState& state = *shard_.cluster.state.Get();
   if (state.datacenters().size() <= 1) return kProvedAtOnce;
-  const bool one_column =
-      view.by_column.has_value() && state.transition().format_level >= data::kReadColumnsLevel;
-  return kProvedAtOnce * (one_column ? 64 : 8);
+  return kProvedAtOnce * (view.by_column.has_value() ? 64 : 8);
 }
 
 // A later value may be older than the view, and come from a replica that the build has not scanned yet.

@@ -119,11 +119,9 @@ class ViewRead {
     return page_.settled_rows() >= wanted_ && !page_.HasPassed(PositionOf(pointers_[next_]));
   }
 
-  // A young statement needs no removed entries. Release 0.5 removes them without the delay.
+  // A young statement needs no removed entries.
   void DropEarlierRemovals(std::vector<data::Partition>* entries) const {
-    if (shard_.clock.Now() >= options_.moves_since + kRemovalDelay ||
-        shard_.cluster.state.Get()->transition().format_level <= data::kViewsLevel)
-      return;
+    if (shard_.clock.Now() >= options_.moves_since + kRemovalDelay) return;
     for (data::Partition& partition : *entries)
       std::erase_if(partition.rows, [](const data::Row& entry) {
         return std::ranges::all_of(entry.cells, WasRemoved);

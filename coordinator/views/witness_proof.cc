@@ -128,9 +128,7 @@ class WitnessProof {
       data::ReadCommand& command =
           commands.emplace_back(pointers_[i].ReadOfRow(view_, now_seconds_));
       command.bytes_limit = command.bytes_max = bytes_each;
-      if (view_.by_column.has_value() &&
-          state_->transition().format_level >= data::kReadColumnsLevel)
-        command.columns.emplace().push_back(*view_.by_column);
+      if (view_.by_column.has_value()) command.columns.emplace().push_back(*view_.by_column);
     }
     Results results(commands.size());
     if (node == shard_.options.self) {

@@ -94,8 +94,7 @@ void Writer::HintForAll(const std::vector<ring::NodeId>& replicas, bool whole_da
                         const std::shared_ptr<Request>& request) {
   const ring::ClusterState& state = *shard_.cluster.state.Get();
   const ring::NodeInfo* const first = replicas.size() > 1 ? state.Find(replicas[0]) : nullptr;
-  if (whole_datacenter && first != nullptr &&
-      state.transition().format_level >= rpc::kDatacentersLevel) {
+  if (whole_datacenter && first != nullptr) {
     for (size_t i = 1; i < replicas.size(); ++i) request->progress.Hinted(false);
     base::Scope::Spawn(HintFor(HintTargetOf(first->datacenter), request),
                        request->background.Another());

@@ -272,10 +272,6 @@ absl::StatusOr<std::vector<std::string>> Restrictions::ClusteringKeys(Request& r
   return keys;
 }
 
-const data::IndexTerms& Restrictions::IndexUse::TermsFor(const Request& request) const {
-  return request.state->transition().format_level >= data::kSearchTermsLevel ? terms : level6_terms;
-}
-
 absl::Status Restrictions::BindPattern(size_t place, bool may_filter, BoundFilter* filter) const {
   const auto use = std::ranges::find(index_uses_, place, &IndexUse::filter);
   const bool indexed = use != index_uses_.end();
@@ -335,7 +331,7 @@ absl::StatusOr<std::vector<BoundFilter>> Restrictions::Filters(Request& request,
   for (const IndexUse& use : index_uses_) {
     BoundFilter& filter = bound[use.filter];
     if (filter.op == Operator::kLike) continue;
-    filter.analysis = use.TermsFor(request).analysis();
+    filter.analysis = use.terms.analysis();
     filter.as_ipv6 = filter.columns[0].column->type.id() == data::TypeId::kInet;
     for (std::vector<std::string>& alternative : filter.alternatives) {
       std::string& value = alternative[0];
@@ -399,7 +395,7 @@ int Width(const Slices& terms) {
 }  // namespace
 
 std::optional<coordinator::IndexCondition> Restrictions::Indexed(
-    const Request& request, const std::vector<BoundFilter>& filters) const {
+    const std::vector<BoundFilter>& filters) const {
   // An index says nothing about known rows that reading them does not.
   if (has_partition_keys() && fixes_all_clustering()) return std::nullopt;
   const auto is_static = [](const IndexUse& use) {
@@ -414,12 +410,12 @@ std::optional<coordinator::IndexCondition> Restrictions::Indexed(
     const BoundFilter& filter = filters[use.filter];
     if (filter.wildcards && !filter.like) continue;
     if (filter.like) {
-      for (Slices& terms : use.TermsFor(request).Like(*filter.like))
+      for (Slices& terms : use.terms.Like(*filter.like))
         patterns.push_back({use.index, std::move(terms)});
       continue;
     }
-    Slices terms = filter.as_ipv6 ? TermsOfAddresses(filter, filters, use.terms)
-                                  : TermsOf(filter, use.TermsFor(request));
+    Slices terms =
+        filter.as_ipv6 ? TermsOfAddresses(filter, filters, use.terms) : TermsOf(filter, use.terms);
     // Two conditions on one value are one. Two on elements may be fulfilled by different ones.
     const auto same = std::ranges::find(conditions, use.index, &coordinator::IndexCondition::index);
     if (same == conditions.end() || use.terms.of_elements()) {

@@ -88,8 +88,7 @@ class Restrictions {
   absl::StatusOr<std::vector<BoundFilter>> Filters(Request& request, bool may_filter) const;
   // What secondary indexes find of these filters (of Filters): nothing, if none can be used, or the
   // rows are known.
-  std::optional<coordinator::IndexCondition> Indexed(const Request& request,
-                                                     const std::vector<BoundFilter>& filters) const;
+  std::optional<coordinator::IndexCondition> Indexed(const std::vector<BoundFilter>& filters) const;
 
  private:
   friend class RestrictionsBuilder;
@@ -116,9 +115,6 @@ class Restrictions {
     size_t filter = 0;  // its place in filters_
     std::string index;
     data::IndexTerms terms;
-    data::IndexTerms level6_terms = terms.AtLevel6();
-    // The terms that all replicas have.
-    const data::IndexTerms& TermsFor(const Request& request) const;
   };
   absl::Status BindPattern(size_t place, bool may_filter, BoundFilter* filter) const;
   absl::StatusOr<std::vector<Values>> ClusteringPrefixes(Request& request) const;

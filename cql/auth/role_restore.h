@@ -14,7 +14,7 @@ base::Task<absl::Status> RestoreRoles(Roles& roles, RoleBook::Ptr backup,
                                       std::function<void(std::string)> report);
 
 // Makes `stored` the log's book, unless that has one in force. Grants on keyspaces and tables that do not exist are left out. After an
-// error, another call begins again. REQUIRES: `stored` was read after the format level had reached cluster::kRolesLevel.
+// error, another call begins again. REQUIRES: `stored` was read after the format level had reached 14.
 base::Task<absl::Status> MoveRolesIntoLog(cluster::RoleService& log, RoleBook::Ptr stored);
 
 }  // namespace tholos::cql::auth

@@ -11,6 +11,7 @@
 #include "cluster/access.h"
 #include "cql/auth/password_hash.h"
 #include "cql/auth/role_tables.h"
+#include "ring/features.h"
 
 namespace tholos::cql::auth {
 namespace {
@@ -115,7 +116,7 @@ base::Task<void> Roles::AwaitNextRead(base::Deadline deadline) {
 
 base::Task<absl::StatusOr<std::vector<std::string>>> Roles::Apply(Change change,
                                                                   base::Deadline deadline) {
-  if (deps_.state.Get()->transition().format_level < cluster::kRolesLevel)
+  if (!feature::kRoles.IsOnAt(deps_.state.Get()->transition().format_level))
     co_return co_await ApplyToTables(std::move(change), deadline);
   bool awaits_move = false;
   const Change in_log = [&](const RoleBook& book, const data::Schema& schema,
@@ -151,7 +152,7 @@ base::Task<absl::StatusOr<std::vector<std::string>>> Roles::ApplyToTables(Change
   if (written.ok()) written = (co_await Newest()).status();
   THOLOS_CO_RETURN_IF_ERROR(written);
   const absl::StatusOr<uint32_t> level = co_await deps_.log.CatchUp(deadline);
-  if (level.ok() && *level < cluster::kRolesLevel) co_return std::vector<std::string>();
+  if (level.ok() && !feature::kRoles.IsOnAt(*level)) co_return std::vector<std::string>();
   co_return base::MakeRequestError(
       {.kind = base::RequestErrorKind::kTimeout, .write = true, .consistency = "QUORUM"},
       "the upgrade may have become final during this change of roles, and have left it out. Repeat "

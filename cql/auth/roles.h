@@ -4,7 +4,7 @@
 //   client ──connection──> Identity ────────┴─> Check ──> it runs, or kUnauthorized
 //
 // Every node decides by its own copy of the book of roles (cluster/role_book.h), which the metadata log keeps current. Below
-// cluster::kRolesLevel the book comes from stored tables instead (role_tables.h), which node/role_upkeep.h reads every second.
+// level 14 the book comes from stored tables instead (role_tables.h), which node/role_upkeep.h reads every second.
 #pragma once
 
 #include <atomic>

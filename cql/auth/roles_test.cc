@@ -5,9 +5,11 @@
 #include "cluster/access.h"
 #include "cql/auth/hide_password.h"
 #include "cql/parser.h"
+#include "cql/testing/ast_print.h"
 #include "cql/testing/memory_node.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "ring/features.h"
 
 namespace tholos::cql::auth {
 namespace {
@@ -146,7 +148,7 @@ TEST(Roles, TheLogAndTheStoredTablesAgreeOnRandomStatements) {
     return text;
   };
   for (uint64_t seed = 1; seed <= 5; ++seed)
-    EXPECT_EQ(transcript(seed, cluster::kRolesLevel), transcript(seed, cluster::kRolesLevel - 1));
+    EXPECT_EQ(transcript(seed, feature::kRoles.level), transcript(seed, feature::kRoles.level - 1));
 }
 
 TEST_F(RolesTest, NobodyMakesHimselfMoreThanHeIs) {
@@ -245,7 +247,7 @@ TEST(Roles, ParseAndPrint) {
   for (const auto& c : kCases) {
     const auto parsed = Parse(c.text);
     ASSERT_TRUE(parsed.ok()) << c.text << ": " << parsed.status();
-    EXPECT_EQ(ToCql(parsed->statement), c.printed);
+    EXPECT_EQ(AnyToCql(parsed->statement), c.printed);
     const auto again = Parse(c.printed);
     ASSERT_TRUE(again.ok()) << c.printed << ": " << again.status();
     EXPECT_TRUE(again->statement == parsed->statement) << c.text;

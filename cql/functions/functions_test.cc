@@ -308,7 +308,7 @@ TEST_F(FunctionsTest, Json) {
   EXPECT_EQ(Call("from_json", {{"text", "true"}}, "int"),
             "Expected an int value, but got a boolean: true");
   EXPECT_EQ(Call("from_json", {{"text", "{"}}, "int"),
-            "Could not decode JSON string '{': JSON: expected a name in double quotes at byte 1");
+            "Could not decode JSON string '{': JSON: incomplete JSON at byte 1");
   EXPECT_EQ(Call("from_json", {{"text", "1"}}),
             "from_json() cannot be used in the selection clause of a SELECT statement");
 }

@@ -1,211 +1,115 @@
 #include "cql/json/json.h"
 
+#include <boost/json/basic_parser_impl.hpp>
+#include <boost/json/src.hpp>
 #include <cstdint>
+#include <cstdlib>
+#include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_format.h"
+#include "base/check.h"
 #include "base/strings.h"
 #include "data/types/data_type.h"
-#include "data/types/unescape.h"
+
+// Boost calls these in code without exceptions. Its parser reports bad input by an error code instead.
+// NOLINTBEGIN(readability-identifier-naming)
+namespace boost {
+[[gnu::weak]] void throw_exception(const std::exception& error) {
+  THOLOS_CHECK(false) << error.what();
+  std::abort();
+}
+[[gnu::weak]] void throw_exception(const std::exception& error, const source_location&) {
+  throw_exception(error);
+}
+}  // namespace boost
+// NOLINTEND(readability-identifier-naming)
 
 namespace tholos::cql {
 namespace {
 
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
-
-class Parser {
+// The handler of Boost.JSON's parser, which names its members. Each value is made in its place in the tree.
+// NOLINTBEGIN(readability-identifier-naming)
+class JsonBuilder {
  public:
-  explicit Parser(std::string_view text) : text_(text) {}
+  using Text = boost::json::string_view;
+  using Error = boost::system::error_code;
+  static constexpr size_t max_object_size = SIZE_MAX;
+  static constexpr size_t max_array_size = SIZE_MAX;
+  static constexpr size_t max_key_size = SIZE_MAX;
+  static constexpr size_t max_string_size = SIZE_MAX;
 
-  absl::StatusOr<JsonValue> Parse() {
-    JsonValue value;
-    if (!Value(&value)) return Error();
-    SkipBlanks();
-    if (at_ == text_.size()) return value;
-    Unexpected("the end of the text");
-    return Error();
+  explicit JsonBuilder(JsonValue* root) : root_(root) {}
+
+  bool on_object_begin(Error&) { return Begin(JsonObject()); }
+  bool on_array_begin(Error&) { return Begin(JsonArray()); }
+  bool on_object_end(size_t, Error&) { return End(); }
+  bool on_array_end(size_t, Error&) { return End(); }
+  bool on_key_part(Text part, size_t, Error&) { return Keep(part); }
+  bool on_string_part(Text part, size_t, Error&) { return Keep(part); }
+  bool on_number_part(Text part, Error&) { return Keep(part); }
+  bool on_key(Text rest, size_t, Error&) {
+    std::get<JsonObject>(open_.back()->value).push_back({.name = Whole(rest)});
+    return true;
   }
+  bool on_string(Text rest, size_t, Error&) { return Put(Whole(rest)); }
+  bool on_int64(int64_t, Text rest, Error&) { return Put(JsonNumber{Whole(rest)}); }
+  bool on_uint64(uint64_t, Text rest, Error&) { return Put(JsonNumber{Whole(rest)}); }
+  bool on_double(double, Text rest, Error&) { return Put(JsonNumber{Whole(rest)}); }
+  bool on_bool(bool value, Error&) { return Put(value); }
+  bool on_null(Error&) { return Put(JsonNull()); }
+  static bool on_document_begin(Error&) { return true; }
+  static bool on_document_end(Error&) { return true; }
+  static bool on_comment_part(Text, Error&) { return true; }
+  static bool on_comment(Text, Error&) { return true; }
 
  private:
-  absl::Status Error() const {
-    return absl::InvalidArgumentError(
-        base::StrCat("JSON: expected ", expected_, " at byte ", failed_at_));
+  JsonValue& Next() {
+    if (open_.empty()) return *root_;
+    if (auto* members = std::get_if<JsonObject>(&open_.back()->value)) return members->back().value;
+    return std::get<JsonArray>(open_.back()->value).emplace_back();
   }
-  bool Unexpected(std::string_view expected) {
-    expected_ = expected;
-    failed_at_ = at_;
-    return false;
-  }
-
-  void SkipBlanks() {
-    while (at_ < text_.size() &&
-           (text_[at_] == ' ' || text_[at_] == '\t' || text_[at_] == '\n' || text_[at_] == '\r')) {
-      ++at_;
-    }
-  }
-  char Peek() const { return at_ < text_.size() ? text_[at_] : '\0'; }
-  bool Take(char c) {
-    SkipBlanks();
-    if (Peek() != c) return false;
-    ++at_;
+  bool Put(auto value) {
+    Next().value = std::move(value);
     return true;
   }
-  bool TakeWord(std::string_view word) {
-    if (!text_.substr(at_).starts_with(word)) return Unexpected("a value");
-    at_ += word.size();
+  bool Begin(auto container) {
+    open_.emplace_back(&Next())->value = std::move(container);
     return true;
   }
-
-  bool Value(JsonValue* out) {
-    SkipBlanks();
-    switch (Peek()) {
-      case '{':
-        return Nested(&Parser::Object, out);
-      case '[':
-        return Nested(&Parser::Array, out);
-      case '"':
-        return String(&out->value.emplace<std::string>());
-      case 't':
-        out->value = true;
-        return TakeWord("true");
-      case 'f':
-        out->value = false;
-        return TakeWord("false");
-      case 'n':
-        out->value = JsonNull();
-        return TakeWord("null");
-      default:
-        return Number(&out->value.emplace<JsonNumber>().text);
-    }
-  }
-
-  bool Nested(bool (Parser::*parse)(JsonValue*), JsonValue* out) {
-    if (depth_ == kJsonDepthMax) return Unexpected("fewer arrays and objects inside each other");
-    ++depth_;
-    const bool parsed = (this->*parse)(out);
-    --depth_;
-    return parsed;
-  }
-
-  bool Object(JsonValue* out) {
-    auto& members = out->value.emplace<JsonObject>();
-    Take('{');
-    if (Take('}')) return true;
-    do {
-      SkipBlanks();
-      auto& [name, value] = members.emplace_back();
-      if (Peek() != '"') return Unexpected("a name in double quotes");
-      if (!String(&name)) return false;
-      if (!Take(':')) return Unexpected("':'");
-      if (!Value(&value)) return false;
-    } while (Take(','));
-    return Take('}') || Unexpected("',' or '}'");
-  }
-
-  bool Array(JsonValue* out) {
-    auto& elements = out->value.emplace<JsonArray>();
-    Take('[');
-    if (Take(']')) return true;
-    do {
-      if (!Value(&elements.emplace_back())) return false;
-    } while (Take(','));
-    return Take(']') || Unexpected("',' or ']'");
-  }
-
-  bool Digits() {
-    if (!IsDigit(Peek())) return Unexpected("a digit");
-    while (IsDigit(Peek())) ++at_;
+  bool End() {
+    open_.pop_back();
     return true;
   }
-
-  bool Number(std::string* out) {
-    const size_t start = at_;
-    if (Peek() == '-') ++at_;
-    if (!IsDigit(Peek())) return Unexpected("a value");
-    const bool zero = Peek() == '0';
-    if (!Digits()) return false;
-    const size_t digits = at_ - start - (text_[start] == '-' ? 1 : 0);
-    if (zero && digits > 1) return Unexpected("a number without leading zeros");
-    if (Peek() == '.') {
-      ++at_;
-      if (!Digits()) return false;
-    }
-    if (Peek() == 'e' || Peek() == 'E') {
-      ++at_;
-      if (Peek() == '+' || Peek() == '-') ++at_;
-      if (!Digits()) return false;
-    }
-    *out = text_.substr(start, at_ - start);
+  bool Keep(Text part) {
+    parts_.append(part.data(), part.size());
     return true;
   }
-
-  bool String(std::string* out) {
-    ++at_;
-    while (true) {
-      if (at_ == text_.size()) return Unexpected("'\"'");
-      const char c = text_[at_++];
-      if (c == '"') return true;
-      if (static_cast<uint8_t>(c) < 0x20) return Unexpected("no control character");
-      if (c != '\\') {
-        out->push_back(c);
-      } else if (!Escape(out)) {
-        return false;
-      }
-    }
+  std::string Whole(Text rest) {
+    Keep(rest);
+    return std::exchange(parts_, {});
   }
 
-  bool Escape(std::string* out) {
-    constexpr std::string_view kNames = "\"\\/bfnrt";
-    constexpr std::string_view kMeanings = "\"\\/\b\f\n\r\t";
-    const char c = Peek();
-    ++at_;
-    if (c == 'u') return Unicode(out);
-    const size_t which = kNames.find(c);
-    if (c == '\0' || which == std::string_view::npos) return Unexpected("an escape");
-    out->push_back(kMeanings[which]);
-    return true;
-  }
-
-  bool Hex4(uint32_t* out) {
-    *out = 0;
-    for (int i = 0; i < 4; ++i) {
-      const char c = Peek();
-      const bool lower = c >= 'a' && c <= 'f';
-      const bool upper = c >= 'A' && c <= 'F';
-      if (!IsDigit(c) && !lower && !upper) return Unexpected("four hexadecimal digits");
-      const int digit = IsDigit(c) ? c - '0' : lower ? c - 'a' + 10 : c - 'A' + 10;
-      *out = *out << 4 | static_cast<uint32_t>(digit);
-      ++at_;
-    }
-    return true;
-  }
-
-  bool Unicode(std::string* out) {
-    uint32_t code = 0;
-    if (!Hex4(&code)) return false;
-    if (code >= 0xD800 && code < 0xDC00) {
-      uint32_t low = 0;
-      if (!TakeWord("\\u") || !Hex4(&low)) return false;
-      if (low < 0xDC00 || low > 0xDFFF) return Unexpected("the second half of a surrogate pair");
-      code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
-    } else if (code >= 0xDC00 && code <= 0xDFFF) {
-      return Unexpected("the first half of a surrogate pair");
-    }
-    data::AppendUtf8(code, out);
-    return true;
-  }
-
-  const std::string_view text_;
-  size_t at_ = 0;
-  int depth_ = 0;
-  std::string expected_;
-  size_t failed_at_ = 0;
+  JsonValue* const root_;
+  absl::InlinedVector<JsonValue*, 8> open_;  // The innermost array or object is last.
+  std::string parts_;
 };
+// NOLINTEND(readability-identifier-naming)
 
 }  // namespace
 
 absl::StatusOr<JsonValue> ParseJson(std::string_view text) {
   if (!data::IsValidUtf8(text)) return absl::InvalidArgumentError("JSON: not valid UTF-8");
-  return Parser(text).Parse();
+  boost::json::parse_options options;
+  options.max_depth = kJsonDepthMax;
+  options.allow_invalid_utf8 = true;
+  JsonValue value;
+  boost::json::basic_parser<JsonBuilder> parser(options, &value);
+  boost::system::error_code error;
+  const size_t parsed = parser.write_some(/*more=*/false, text.data(), text.size(), error);
+  if (!error && parsed == text.size()) return value;
+  return absl::InvalidArgumentError(base::StrCat(
+      "JSON: ", error ? error.message() : "more text after the value", " at byte ", parsed));
 }
 
 std::string QuoteJson(std::string_view text) {

@@ -42,7 +42,7 @@ struct JsonMember {
   friend bool operator==(const JsonMember&, const JsonMember&) = default;
 };
 
-// kInvalidArgument says what was expected, and at which byte.
+// kInvalidArgument says what is wrong, and at which byte.
 absl::StatusOr<JsonValue> ParseJson(std::string_view text);
 
 // The text as a JSON string, quotes included.

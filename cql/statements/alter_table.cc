@@ -13,7 +13,6 @@
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
 #include "cql/text.h"
-#include "cql/transaction/mode.h"
 #include "data/schema/alter.h"
 #include "data/schema/compact.h"
 #include "data/schema/tombstone_gc.h"
@@ -28,7 +27,6 @@ struct TableChange {
   AlterTableStatement statement;
   std::vector<data::NewColumn> columns;
   size_t columns_max = 0;
-  uint32_t format_level = 0;
   std::optional<int64_t> dropped_micros;
 
   absl::StatusOr<data::TableSchema> Apply(const data::TableSchema& table,
@@ -45,7 +43,7 @@ struct TableChange {
       case Alteration::kCheck: {
         data::TableSchema changed = table;
         if (!statement.if_column || table.Find(statement.columns[0].name.name) != nullptr)
-          THOLOS_RETURN_IF_ERROR(DefineConstraints(statement.columns[0], format_level, &changed));
+          THOLOS_RETURN_IF_ERROR(DefineConstraints(statement.columns[0], &changed));
         return changed;
       }
       case Alteration::kOptions: {
@@ -81,7 +79,7 @@ struct TableChange {
     THOLOS_ASSIGN_OR_RETURN(data::TableSchema changed, data::AddColumns(table, std::move(added)));
     for (const ColumnDefinition& column : statement.columns)
       if (!column.checks.empty() && table.Find(column.name.name) == nullptr)
-        THOLOS_RETURN_IF_ERROR(DefineConstraints(column, format_level, &changed));
+        THOLOS_RETURN_IF_ERROR(DefineConstraints(column, &changed));
     return changed;
   }
 
@@ -124,10 +122,8 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
     return ErrorAt(statement.table.position, "the name ", name, " is reserved");
   }
   THOLOS_RETURN_IF_ERROR(CheckNotView(context->state->schema(), keyspace, statement.table));
-  THOLOS_RETURN_IF_ERROR(CheckTransactionalMode(statement.options, *context));
   TableChange change;
   change.statement = statement;
-  change.format_level = context->state->transition().format_level;
   change.columns_max = context->limits.table_columns_max;
   if (statement.kind == Alteration::kAdd) {
     for (const ColumnDefinition& column : statement.columns) {

@@ -72,15 +72,12 @@ bool PartitionRemains(const ConstraintChecker::Existing& existing, const data::P
 
 }  // namespace
 
-absl::Status DefineConstraints(const ColumnDefinition& definition, uint32_t format_level,
-                               data::TableSchema* table) {
+absl::Status DefineConstraints(const ColumnDefinition& definition, data::TableSchema* table) {
   THOLOS_ASSIGN_OR_RETURN(const data::ColumnSchema* column, ResolveColumn(*table, definition.name));
   std::vector<data::Constraint> all = data::ConstraintsOf(*table);
   std::erase_if(all,
                 [column](const data::Constraint& each) { return each.column == column->name; });
   for (const ColumnCheck& check : definition.checks) {
-    if (format_level < data::kConstraintsLevel)
-      return ErrorAt(check.position, "constraints need all nodes upgraded to release 0.5");
     data::Constraint& constraint =
         all.emplace_back(column->name, static_cast<ConstraintKind>(check.kind));
     if (!TakesConstraint(column->type, constraint.kind))

@@ -11,8 +11,7 @@
 namespace tholos::cql {
 
 // Replaces the constraints of a column. Rows that exist are not checked.
-absl::Status DefineConstraints(const ColumnDefinition& definition, uint32_t format_level,
-                               data::TableSchema* table);
+absl::Status DefineConstraints(const ColumnDefinition& definition, data::TableSchema* table);
 
 // It checks the update that a statement has made, so every form of writing passes through it. Null violates only NOT NULL.
 // The table outlives it.

@@ -13,7 +13,6 @@
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
 #include "cql/text.h"
-#include "cql/transaction/mode.h"
 #include "data/schema/compact.h"
 #include "data/schema/indexes.h"
 #include "data/schema/validate.h"
@@ -31,7 +30,6 @@ class TableBuilder {
       : statement_(statement), context_(context), limits_(context.limits) {}
 
   absl::Status TakeOptions() {
-    THOLOS_RETURN_IF_ERROR(CheckTransactionalMode(statement_.options, context_));
     for (const Option& option : statement_.options) {
       THOLOS_RETURN_IF_ERROR(ApplyTableOption(option, &table_));
     }
@@ -50,9 +48,7 @@ class TableBuilder {
     THOLOS_RETURN_IF_ERROR(ApplyClusteringOrder());
     if (statement_.compact_storage) data::SetCompact(true, &table_);
     for (const ColumnDefinition& column : statement_.columns)
-      if (!column.checks.empty())
-        THOLOS_RETURN_IF_ERROR(
-            DefineConstraints(column, context_.state->transition().format_level, &table_));
+      if (!column.checks.empty()) THOLOS_RETURN_IF_ERROR(DefineConstraints(column, &table_));
     return std::move(table_);
   }
 

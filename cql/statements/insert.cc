@@ -117,7 +117,7 @@ class InsertAnalysis {
   bool EndsClusteringAt(size_t column) const {
     const size_t end = table_->partition_key_size() + table_->clustering_size();
     while (column < end && !values_[column].has_value()) ++column;
-    return column == end && TakesPartialClustering(*table_, *context_);
+    return column == end && data::IsCompact(*table_);
   }
 
   const InsertStatement& statement_;

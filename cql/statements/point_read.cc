@@ -168,8 +168,7 @@ data::ReadCommand PointReadPlan::CommandFor(const Request& request,
       .table = table_->id, .key = buffers.partition, .now_seconds = request.wall_seconds()};
   if (!buffers.clustering_values.empty())
     command.slices.push_back({buffers.clustering, data::Behind(buffers.clustering)});
-  if (request.state->transition().format_level >= data::kReadColumnsLevel)
-    command.columns = needed_;
+  command.columns = needed_;
   return command;
 }
 

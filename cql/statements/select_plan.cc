@@ -214,9 +214,8 @@ absl::Status SelectPlan::Start(Request& request, PagingState* start) const {
                           Limit(spec_.limit, "LIMIT", request));
   if (makes_one_row()) return absl::OkStatus();
   if (!request.paging_state.empty() && !groups_by_value()) {
-    auto state = DecodePagingState(request.paging_state, PagingSeed(*spec_.table));
-    if (!state.ok()) state = DecodePagingState(request.paging_state, spec_.statement_hash);
-    THOLOS_ASSIGN_OR_RETURN(*start, std::move(state));
+    THOLOS_ASSIGN_OR_RETURN(*start,
+                            DecodePagingState(request.paging_state, PagingSeed(*spec_.table)));
   }
   if (limit) start->remaining = std::min<uint64_t>(*limit, start->remaining.value_or(*limit));
   return absl::OkStatus();
@@ -237,7 +236,7 @@ absl::StatusOr<bool> SelectPlan::SetReaderOptions(Request& request,
     THOLOS_ASSIGN_OR_RETURN(options->filters, spec_.where.Filters(request, spec_.may_filter));
     // What is decided of a partition is settled by reading it.
     const bool decides = options->by_key && coordinator::IsSerial(request.routing.consistency);
-    if (!decides) options->index = spec_.where.Indexed(request, options->filters);
+    if (!decides) options->index = spec_.where.Indexed(options->filters);
     options->may_scan = spec_.may_filter || options->by_key;
   }
   if (spec_.where.restricts_clustering()) {
@@ -276,8 +275,7 @@ void SelectPlan::PlanColumns(Reading& reading) const {
   const size_t all = spec_.table->columns.size() - spec_.table->partition_key_size() -
                      spec_.table->clustering_size();
   // A serial read needs the newest timestamp of whole rows.
-  if (selected.size() == all || request.newest_read.has_value() || HasOwnReader(*spec_.table) ||
-      request.state->transition().format_level < data::kReadColumnsLevel)
+  if (selected.size() == all || request.newest_read.has_value() || HasOwnReader(*spec_.table))
     return;
   RowReaderOptions& options = reading.reader.options();
   data::ReadCommand::Columns columns(selected.begin(), selected.end());
@@ -394,9 +392,7 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
 }
 
 void SelectPlan::SetPagingState(Reading& reading) const {
-  const bool has_old_nodes = reading.request.state->transition().format_level < kPagingSeedLevel;
-  reading.out->paging_state = EncodePagingState(
-      reading.reader.state(), has_old_nodes ? spec_.statement_hash : PagingSeed(*spec_.table));
+  reading.out->paging_state = EncodePagingState(reading.reader.state(), PagingSeed(*spec_.table));
 }
 
 }  // namespace tholos::cql

@@ -12,9 +12,6 @@
 namespace tholos::cql {
 namespace {
 
-// An earlier release would ignore them.
-constexpr uint32_t kServiceLevelsLevel = 13;
-
 using LevelOptions = std::map<std::string, data::Value>;
 
 absl::StatusOr<data::Value> LevelOptionValue(const std::string& name, const Literal& value) {
@@ -68,10 +65,6 @@ class ChangeLevelPlan final : public RolePlan {
   absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
     THOLOS_ASSIGN_OR_RETURN(const bool has_work, CheckLevelNames(statement_, step.book));
     if (!has_work) return cluster::RoleEdits();
-    if (step.request.state->transition().format_level < kServiceLevelsLevel)
-      return base::InvalidRequest(
-          "service levels need all nodes upgraded to release 0.6, and no hold: see `tholos "
-          "upgrade`");
     const std::string& name = statement_.level.name;
     if (statement_.kind == kDrop) return cluster::RoleEdits{cluster::DropLevel{name}};
     if (statement_.kind == kAttach || statement_.kind == kDetach) {

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "cql/statements/statements.h"
 #include "cql/statements/write_plan.h"
+#include "data/schema/compact.h"
 
 namespace tholos::cql {
 absl::StatusOr<PlanPtr> Analyze(const UpdateStatement& statement, AnalysisContext* context) {
@@ -35,8 +36,8 @@ absl::StatusOr<PlanPtr> Analyze(const UpdateStatement& statement, AnalysisContex
   THOLOS_ASSIGN_OR_RETURN(spec.keys, Restrictions::Analyze(table, statement.where, context));
   THOLOS_ASSIGN_OR_RETURN(spec.conditions, AnalyzeConditions(statement, *table, context));
   static_only = static_only && table->clustering_size() > 0 && !spec.conditions.NamesRegular();
-  const bool partial = TakesPartialClustering(*table, *context) &&
-                       spec.keys.restricts_clustering() && !spec.keys.has_clustering_bounds();
+  const bool partial = data::IsCompact(*table) && spec.keys.restricts_clustering() &&
+                       !spec.keys.has_clustering_bounds();
   THOLOS_RETURN_IF_ERROR(
       CheckModifiedKeys(spec.keys, statement.position, !static_only && !partial, "UPDATE"));
   if (static_only && spec.keys.restricts_clustering()) {

@@ -168,9 +168,6 @@ absl::StatusOr<PlanPtr> PlanNewView(const ViewStatement& statement, const std::s
                                     AnalysisContext* context) {
   const std::string& name = statement.view.table.name;
   const Position position = statement.view.table.position;
-  if (context->state->transition().format_level < data::kViewsLevel)
-    return ErrorAt(statement.position,
-                   "a materialized view needs all nodes upgraded to release 0.5");
   if (coordinator::IsHiddenTable(name)) return ErrorAt(position, "the name ", name, " is reserved");
   THOLOS_RETURN_IF_ERROR(CheckedName(data::CheckTableName(name), position));
   QualifiedName from = statement.select.table;

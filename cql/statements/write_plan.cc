@@ -108,12 +108,6 @@ absl::Status CheckModifiedKeys(const Restrictions& keys, Position where, bool ne
   return keys.needs_filtering();
 }
 
-bool TakesPartialClustering(const data::TableSchema& table, const AnalysisContext& context) {
-  constexpr uint32_t kPartialClusteringLevel = 7;
-  return data::IsCompact(table) &&
-         context.state->transition().format_level >= kPartialClusteringLevel;
-}
-
 absl::Status CheckConditional(const data::TableSchema& table, const UpdateParameters& parameters,
                               Position where) {
   const bool counters = std::ranges::any_of(table.columns, [](const data::ColumnSchema& column) {

@@ -196,10 +196,6 @@ base::Task<absl::Status> JoinWrites(std::vector<base::Task<absl::Status>> writes
 absl::Status CheckModifiedKeys(const Restrictions& keys, Position where, bool needs_clustering,
                                std::string_view statement);
 
-// Whether a row may be written without its last clustering columns, as in Cassandra's compact tables.
-// Nodes of release 4c14128 cannot read such a row.
-bool TakesPartialClustering(const data::TableSchema& table, const AnalysisContext& context);
-
 // A statement with conditions takes no timestamp of its own, and is not for counters.
 absl::Status CheckConditional(const data::TableSchema& table, const UpdateParameters& parameters,
                               Position where);

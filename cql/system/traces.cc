@@ -19,17 +19,13 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> ReadTraces(std::string table, 
   const auth::Needs needs = auth::ToRead(coordinator::kTracesKeyspace, table);
   const absl::Status granted = request->services->roles->Check(request->who, needs);
   if (!granted.ok() && !absl::IsPermissionDenied(granted)) co_return granted;
-  // Nodes of earlier releases record no owner, and a driver asks any node for its trace.
-  constexpr uint32_t kTraceOwnersLevel = 13;
-  const bool id_suffices =
-      command.key.has_value() && request->state->transition().format_level < kTraceOwnersLevel;
   if (!granted.ok() && !command.key.has_value() && request->result.warnings.empty())
     request->result.warnings.emplace_back(
         "only your own traces are listed: all need SELECT on system_traces");
   THOLOS_CO_ASSIGN_OR_RETURN(
       coordinator::ReadPage page,
       co_await request->services->coordinator.Read(std::move(command), request->routing));
-  if (granted.ok() || id_suffices) co_return page;
+  if (granted.ok()) co_return page;
   std::erase_if(page.partitions,
                 [owner = TraceOwnerOf(request->who)](const data::Partition& trace) {
                   const auto session = base::Uuid::FromBytes(trace.key.key);

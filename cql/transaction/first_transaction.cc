@@ -43,9 +43,7 @@ bool NeedsTransactionalMode(const TransactionProgram& program) {
 
 base::Task<absl::Status> SetTransactionalModes(const TransactionProgram& program,
                                                Request& request) {
-  if (request.state->transition().format_level < coordinator::kTransactionsLevel ||
-      request.services->faults.Has("first_transaction_orders_nothing"))
-    co_return absl::OkStatus();
+  if (request.services->faults.Has("first_transaction_orders_nothing")) co_return absl::OkStatus();
   const coordinator::ConsistencyLevel serial = coordinator::IsSerial(request.routing.consistency)
                                                    ? request.routing.consistency
                                                    : request.serial_consistency;

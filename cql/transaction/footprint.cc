@@ -15,15 +15,14 @@ namespace {
 // a partition whose key is the request id. Nothing is written to it.
 absl::Status AddPartitionOfId(const Request& request, coordinator::Transaction* transaction) {
   if (!request.id.has_value()) return absl::OkStatus();
-  const bool possible =
-      transaction->reads.size() < coordinator::Transaction::kPartitionsMax &&
-      request.state->transition().format_level >= coordinator::kTransactionsLevel &&
-      (transaction->serial == coordinator::ConsistencyLevel::kSerial ||
-       std::ranges::all_of(
-           transaction->reads,
-           [&request](const data::ReadCommand& read) {
-             return ring::IsInOneDatacenter(*request.state, read.table);
-           }));
+  const bool possible = transaction->reads.size() < coordinator::Transaction::kPartitionsMax &&
+
+                        (transaction->serial == coordinator::ConsistencyLevel::kSerial ||
+                         std::ranges::all_of(
+                             transaction->reads,
+                             [&request](const data::ReadCommand& read) {
+                               return ring::IsInOneDatacenter(*request.state, read.table);
+                             }));
   if (!possible) {
     if (request.connection_note.has_value()) return absl::OkStatus();
     return base::InvalidRequest(

@@ -55,9 +55,7 @@ absl::Status AppliedWithoutResult(coordinator::ConsistencyLevel serial) {
 std::string EncodeKeptResult(const Request& request, uint64_t statement_hash,
                              const RowsResult& result) {
   std::string kept;
-  if (result.rows.size() > kKeptRowBytesMax ||
-      request.state->transition().format_level < replica::kRetriesLevel)
-    return kept;
+  if (result.rows.size() > kKeptRowBytesMax) return kept;
   base::PutFixed64(&kept, ResultFingerprint(request, statement_hash, result));
   base::PutFixed32(&kept, result.row_count);
   return kept.append(result.rows);

@@ -1,5 +1,6 @@
 #include "cql/parser.h"
 #include "cql/script.h"
+#include "cql/testing/ast_print.h"
 #include "cql/testing/memory_node.h"
 #include "gmock/gmock.h"
 
@@ -34,8 +35,9 @@ class TransactionTest : public ::testing::Test {
     const std::string text = "BEGIN TRANSACTION " + body + " COMMIT TRANSACTION;";
     EXPECT_EQ(SplitScript(text).statements.size(), 1);
     if (const auto parsed = Parse(text); parsed.ok()) {
-      const auto again = Parse(ToCql(parsed->statement));
-      EXPECT_TRUE(again.ok() && again->statement == parsed->statement) << ToCql(parsed->statement);
+      const auto again = Parse(AnyToCql(parsed->statement));
+      EXPECT_TRUE(again.ok() && again->statement == parsed->statement)
+          << AnyToCql(parsed->statement);
     }
     QueryOptions options;
     for (const int32_t value : values) options.values.push_back({data::EncodeInt(value)});

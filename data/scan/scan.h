@@ -13,8 +13,6 @@
 
 namespace tholos::data {
 
-// From this format level on (cluster/metadata.h), every node knows the verb SCAN.
-inline constexpr uint32_t kScanLevel = 9;
 // A command has at most this many filters, and as many aggregates and GROUP BY columns.
 inline constexpr size_t kScanTermsMax = 64;
 // A step ends with the token at which it has scanned this many bytes, or has groups or rows of

@@ -10,8 +10,6 @@
 namespace tholos::data {
 
 inline constexpr char kConstraintsExtension[] = "tholos.constraints";
-// Nodes of an earlier level would not enforce them.
-inline constexpr uint32_t kConstraintsLevel = 12;
 
 struct Constraint {
   // The numbers are stored. Only the kinds from kValue on compare.

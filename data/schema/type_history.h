@@ -22,8 +22,6 @@
 
 namespace tholos::data {
 
-inline constexpr uint32_t kTypeHistoryLevel = 13;
-
 // Immutable.
 class TypeHistory {
  public:

@@ -13,7 +13,6 @@
 
 namespace tholos::data {
 
-inline constexpr uint32_t kViewsLevel = 12;
 inline constexpr size_t kViewsMax = 32;  // of one table
 
 struct ViewCondition {

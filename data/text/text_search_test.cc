@@ -130,21 +130,6 @@ TEST(LikeTerms, FindLongValuesAndTokens) {
   }
 }
 
-TEST(Level6Terms, AreStillInTheIndex) {
-  const IndexTerms ascii = TextIndex({.name = "i", .column = "v", .options = {{"ascii", "true"}}});
-  const IndexTerms words =
-      TextIndex(SasiWith({{"analyzed", "true"}, {"tokenization_normalize_lowercase", "true"}}));
-  EXPECT_TRUE(IsFound(ascii, "Łódź", {ascii.Equal("Lodz")}));
-  EXPECT_TRUE(IsFound(ascii, "Łódź", {TextIndex({.name = "i", .column = "v"}).Equal("Łodz")}));
-  EXPECT_EQ(ascii.AtLevel6().Equal("Łódź"), TextIndex({.name = "i", .column = "v"}).Equal("Łodz"));
-  EXPECT_TRUE(
-      IsFound(words, "Two words", {TextIndex({.name = "i", .column = "v"}).Equal("Two words")}));
-  for (const IndexTerms& index : {ascii, words}) {
-    const LikePattern pattern = LikePattern::Parse("two%", index.like_analysis()).value();
-    EXPECT_THAT(index.AtLevel6().Like(pattern), IsEmpty()) << "an older replica lacks these terms";
-  }
-}
-
 // The identity names the index's directory, so it decides which files of release 4c14128 are used as they are.
 TEST(Level6Terms, KeepTheirFilesUnlessThereAreMoreNow) {
   const auto identity = [](OptionMap options) {

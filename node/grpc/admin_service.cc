@@ -135,11 +135,6 @@ class AdminService : public pb::Admin::CallbackService {
                                            pb::RemoveSnapshotResponse*) override {
     return Run(call, *request, RunRemoveSnapshot(deps_.node, *request));
   }
-  grpc::ServerUnaryReactor* Restore(grpc::CallbackServerContext* call,
-                                    const pb::RestoreRequest* request,
-                                    pb::RestoreResponse* response) override {
-    return Run(call, *request, RunRestore(deps_.node, *request, *response));
-  }
   grpc::ServerUnaryReactor* CreateBackup(grpc::CallbackServerContext* call,
                                          const pb::CreateBackupRequest* request,
                                          pb::BackupJob* response) override {
@@ -192,7 +187,7 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* RepairRange(grpc::CallbackServerContext* call,
                                         const pb::RepairRangeRequest* request,
                                         pb::RepairRangeResponse* response) override {
-    return Run(call, *request, RunRepairRange(deps_.node, deps_.clock, *request, *response));
+    return Run(call, *request, RunRepairRange(deps_.node, *request, *response));
   }
   grpc::ServerUnaryReactor* GetRepairStatus(grpc::CallbackServerContext* call,
                                             const pb::GetRepairStatusRequest* request,

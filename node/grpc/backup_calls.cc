@@ -168,16 +168,6 @@ base::Task<absl::Status> RunRemoveSnapshot(Node& node, const v1::RemoveSnapshotR
   co_return removed;
 }
 
-base::Task<absl::Status> RunRestore(Node& node, const v1::RestoreRequest& request,
-                                    v1::RestoreResponse& response) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const data::TableSchema table,
-                             TableOf(node, request.keyspace(), request.table()));
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto notes,
-                             co_await node.backup().RestoreOwnSnapshot(table, request.name()));
-  for (const std::string& note : notes) response.add_notes(note);
-  co_return absl::OkStatus();
-}
-
 // Jobs -------------------------------------------------------------------------------------------
 
 base::Task<absl::Status> RunCreateBackup(Node& node, const v1::CreateBackupRequest& request,

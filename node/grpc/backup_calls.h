@@ -14,8 +14,6 @@ base::Task<absl::Status> RunSnapshot(Node& node, const v1::SnapshotRequest& requ
                                      v1::SnapshotResponse& response);
 base::Task<absl::Status> FillSnapshots(Node& node, v1::ListSnapshotsResponse& response);
 base::Task<absl::Status> RunRemoveSnapshot(Node& node, const v1::RemoveSnapshotRequest& request);
-base::Task<absl::Status> RunRestore(Node& node, const v1::RestoreRequest& request,
-                                    v1::RestoreResponse& response);
 
 base::Task<absl::Status> RunCreateBackup(Node& node, const v1::CreateBackupRequest& request,
                                          v1::BackupJob& response);

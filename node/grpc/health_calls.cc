@@ -63,10 +63,6 @@ base::Task<void> FillReadiness(Node& node, v1::GetStatusResponse& response) {
                                          [](const auto& each) { return each.first.ToString(); });
     ReadinessVerdict verdict{ReadinessVerdict::kNotReady, "it does not respond"};
     if (found != reports.end() && found->second.ok()) verdict = found->second->verdict;
-    if (found != reports.end() && absl::IsUnimplemented(found->second.status())) {
-      if (status.serving()) continue;
-      verdict.reason = "it takes no clients";
-    }
     status.set_readiness(static_cast<v1::NodeStatus::Readiness>(verdict.state));
     status.set_not_ready_because(verdict.reason);
   }
@@ -119,9 +115,9 @@ base::Task<absl::Status> FillUpgrade(Node& node, v1::Upgrade& response) {
   for (const auto& [id, member] : now.members) {
     v1::Upgrade::Node* message = response.add_nodes();
     message->set_address(member.node.internode.ToString());
-    message->set_release(ReleaseOf(member));
+    message->set_release(member.release);
     const auto report = reports.contains(id) ? reports.at(id) : absl::StatusOr<FormatReport>();
-    message->set_responded(report.ok() || absl::IsUnimplemented(report.status()));
+    message->set_responded(report.ok());
     message->set_known_level(report.ok() ? report->known_level : member.format_level);
     message->set_holds(report.ok() && report->holds);
   }

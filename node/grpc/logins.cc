@@ -70,10 +70,7 @@ Claim Logins::ClaimOf(grpc::CallbackServerContext& call) const {
     claim.authorization.assign(found->second.data(), found->second.size());
   if (const auto found = metadata.find(kClusterKey); found != metadata.end()) {
     claim.cluster.assign(found->second.data(), found->second.size());
-    if (claim.cluster.empty()) {
-      const std::string id = deps_.cluster_id.Shown();
-      call.AddInitialMetadata(kClusterKey, id.empty() ? deps_.cluster_name : id);
-    }
+    if (claim.cluster.empty()) call.AddInitialMetadata(kClusterKey, deps_.cluster_id.Get());
   }
   // A name of a certificate that was not verified is none of these.
   const auto context = call.auth_context();

@@ -5,6 +5,7 @@
 #include "cluster/follower.h"
 #include "cluster/metadata_log.h"
 #include "proto/tholos/v1/admin.pb.h"
+#include "ring/features.h"
 
 namespace tholos::node {
 
@@ -38,7 +39,7 @@ base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
 
 base::Task<absl::Status> FillLogins(Node& node, v1::Logins& response) {
   const cluster::Metadata::Ptr metadata = node.metadata().metadata();
-  response.set_recorded(metadata->FormatLevel() >= cluster::kRolesLevel);
+  response.set_recorded(feature::kRoles.IsOnAt(metadata->FormatLevel()));
   for (const auto& [id, member] : metadata->members) {
     v1::Logins::Node* const shown = response.add_nodes();
     shown->set_address(member.node.internode.ToString());

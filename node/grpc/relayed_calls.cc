@@ -96,8 +96,6 @@ base::Task<absl::Status> RelayedCalls::Run(std::string host_id, const Message& r
                                       [](const auto& each) { return each.first.ToString(); });
   if (peer == state->nodes().end())
     co_return base::InvalidRequest(base::StrCat("there is no node ", host_id, " in this cluster"));
-  if (state->transition().format_level < kAdminRelayLevel)
-    co_return absl::FailedPreconditionError("calls are relayed only once the upgrade is final");
   std::string body;
   for (const std::string& field : {host_id, name, request.SerializeAsString()})
     base::PutBytes(&body, field);

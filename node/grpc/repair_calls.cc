@@ -9,16 +9,12 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/coordinator_impl.h"
-#include "coordinator/repair/range_repair.h"
 #include "data/schema/stored_tables.h"
 #include "proto/tholos/v1/admin.pb.h"
 #include "repair/service.h"
 
 namespace tholos::node {
 namespace {
-
-// One step may take this long, which is short enough for whoever drives the repair to see that it moves.
-constexpr absl::Duration kStepTime = absl::Seconds(8);
 
 absl::StatusOr<base::Uuid> ParseId(std::string_view what, const std::string& text) {
   const auto id = base::Uuid::Parse(text);
@@ -36,27 +32,20 @@ absl::StatusOr<std::vector<std::shared_ptr<const data::TableSchema>>> TablesToRe
 // The cursor of a job is this prefix and the job's number. Another node begins the job anew.
 constexpr std::string_view kJobCursor = "job:";
 
-base::Task<absl::Status> PollRepairJob(Node& node, coordinator::RangeRepair repair,
+base::Task<absl::Status> PollRepairJob(Node& node, repair::JobRequest wanted,
                                        const v1::RepairRangeRequest& request,
                                        v1::RepairRangeResponse& response) {
   uint64_t job = 0;
-  if (!repair.cursor.empty()) {
-    if (repair.cursor.size() != kJobCursor.size() + 8 || !repair.cursor.starts_with(kJobCursor))
+  if (const std::string& cursor = request.cursor(); !cursor.empty()) {
+    if (cursor.size() != kJobCursor.size() + 8 || !cursor.starts_with(kJobCursor))
       co_return base::InvalidRequest("that is no cursor of a repair");
-    job = base::LoadFixed64(repair.cursor.data() + kJobCursor.size());
+    job = base::LoadFixed64(cursor.data() + kJobCursor.size());
   }
-  const repair::Mode mode{.full = !request.incremental(),
-                          .preview = request.preview(),
-                          .bytes_per_second = request.has_bytes_per_second()
-                                                  ? request.bytes_per_second()
-                                                  : node.repair().manual_rate()};
-  const auto polled =
-      co_await node.repair().jobs().Poll({.table = repair.table,
-                                          .tokens = {sstable::IntervalOf(repair.range)},
-                                          .node = repair.node,
-                                          .mode = mode,
-                                          .with_views = true},
-                                         job);
+  wanted.mode = {.full = !request.incremental(),
+                 .preview = request.preview(),
+                 .bytes_per_second = request.has_bytes_per_second() ? request.bytes_per_second()
+                                                                    : node.repair().manual_rate()};
+  const auto polled = co_await node.repair().jobs().Poll(std::move(wanted), job);
   // Without its type, a client would take this error for a failure to reach this node.
   if (absl::IsUnavailable(polled.status())) {
     co_return base::MakeRequestError(
@@ -109,8 +98,7 @@ base::Task<absl::Status> RunClearRepairNeed(Node& node, const v1::RepairNeed& re
   co_return co_await node.coordinator().repair_needs().Clear(std::move(need));
 }
 
-base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
-                                        const v1::RepairRangeRequest& request,
+base::Task<absl::Status> RunRepairRange(Node& node, const v1::RepairRangeRequest& request,
                                         v1::RepairRangeResponse& response) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto tables,
                              TablesToRepair(node, request.keyspace(), request.table()));
@@ -118,27 +106,13 @@ base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
     co_return base::InvalidRequest(
         base::StrCat("the range (", request.start(), ", ", request.end(), "] is empty"));
   }
-  coordinator::RangeRepair repair{.table = tables[0]->id,
-                                  .range = {request.start(), request.end()},
-                                  .cursor = request.cursor()};
+  repair::JobRequest wanted{.table = tables[0]->id,
+                            .tokens = {sstable::IntervalOf({request.start(), request.end()})},
+                            .with_views = true};
   if (!request.host_id().empty()) {
-    THOLOS_CO_ASSIGN_OR_RETURN(repair.node, ParseId("host id", request.host_id()));
+    THOLOS_CO_ASSIGN_OR_RETURN(wanted.node, ParseId("host id", request.host_id()));
   }
-  if (node.cluster()->transition().format_level >= ring::kGenerationsLevel)
-    co_return co_await PollRepairJob(node, std::move(repair), request, response);
-  // Nodes of an earlier release know no repair sessions. A read at ALL repairs them.
-  if (request.preview())
-    co_return absl::FailedPreconditionError("a preview needs all nodes to be upgraded");
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      const coordinator::RangeRepairStep step,
-      co_await coordinator::RepairSome(node.coordinator(), node.cluster(), clock, std::move(repair),
-                                       clock.Now() + kStepTime));
-  response.set_partitions(step.partitions);
-  response.set_rows(step.rows);
-  response.set_bytes(step.bytes);
-  response.set_repaired(step.repaired);
-  response.set_cursor(step.cursor);
-  co_return absl::OkStatus();
+  co_return co_await PollRepairJob(node, std::move(wanted), request, response);
 }
 
 base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusResponse& response) {

@@ -3,7 +3,6 @@
 
 #include "absl/status/status.h"
 #include "base/async/task.h"
-#include "base/clock.h"
 #include "node/node.h"
 
 namespace tholos::v1 {
@@ -21,8 +20,7 @@ namespace tholos::node {
 
 base::Task<absl::Status> FillRepairNeeds(Node& node, v1::ListRepairNeedsResponse& response);
 base::Task<absl::Status> RunClearRepairNeed(Node& node, const v1::RepairNeed& request);
-base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
-                                        const v1::RepairRangeRequest& request,
+base::Task<absl::Status> RunRepairRange(Node& node, const v1::RepairRangeRequest& request,
                                         v1::RepairRangeResponse& response);
 base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusResponse& response);
 base::Task<absl::Status> RunSetStreamLimits(Node& node, const v1::StreamLimits& request,

@@ -24,7 +24,7 @@ bool Up(const Node& node, const ring::NodeInfo& info) {
 // host id | hash of (epoch | an octet for each node: whether it is up). An epoch belongs to a node
 // and to its life: hence the host, and what the epoch stands for is hashed with it.
 std::string VersionOf(const Node& node, const ring::ClusterState& cluster) {
-  std::string facts = node.cluster_id().Shown();
+  std::string facts = node.cluster_id().Get();
   base::PutBigEndian64(&facts, cluster.epoch());
   base::PutBigEndian64(&facts, cluster.schema().digest());
   for (const auto& [id, info] : cluster.nodes()) {
@@ -75,7 +75,7 @@ void FillTopology(const Node& node, const pb::TopologyRequest& request, pb::Topo
   out->set_version(VersionOf(node, *cluster));
   if (request.known_version() == out->version()) return;
   out->set_cluster_name(node.cluster_name());
-  out->set_cluster_id(node.cluster_id().Shown());
+  out->set_cluster_id(node.cluster_id().Get());
   out->set_host_id(std::string(node.id().AsBytes()));
   const NodeIndexes indexes = AddNodes(node, *cluster, out);
   // Keyspaces of one strategy have one placement.

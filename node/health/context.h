@@ -33,7 +33,6 @@ struct HealthContext {
   gossip::HealthNotice NoticeOf(const ring::NodeId& id) const;
 };
 
-// kUnimplemented: the node runs an earlier release.
 template <typename Response>
 using ResponsesByNode = std::map<ring::NodeId, absl::StatusOr<Response>>;
 

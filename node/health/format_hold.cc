@@ -22,9 +22,7 @@ FormatHold::FormatHold(const HealthContext& context) : context_(context) {
   });
 }
 
-std::string FormatHold::Path() const {
-  return context_.options.data_directory + "/hold-format-level";
-}
+std::string FormatHold::Path() const { return HoldFileIn(context_.options.data_directory); }
 
 bool FormatHold::IsUnfinished() const {
   return context_.node.metadata().metadata()->FormatLevel() < context_.membership.known_level();
@@ -122,8 +120,7 @@ base::Task<absl::Status> FormatHold::Hold() {
 base::Task<absl::Status> FormatHold::Finalize() {
   const auto before = co_await Everywhere(Action::kReport);
   for (const auto& [id, report] : before) {
-    if (report.ok() ? report->known_level != context_.membership.known_level()
-                    : absl::IsUnimplemented(report.status()))
+    if (report.ok() && report->known_level != context_.membership.known_level())
       co_return ErrorOf(id, "nothing was finalized", "it runs another release");
     if (!report.ok())
       co_return ErrorOf(id, "nothing was finalized", base::ToStd(report.status().message()));

@@ -23,6 +23,10 @@ struct FormatReport {
   static auto Fields(auto& m) { return std::tie(m.id, m.known_level, m.holds); }
 };
 
+inline std::string HoldFileIn(const std::string& directory) {
+  return directory + "/hold-format-level";
+}
+
 class FormatHold {
  public:
   enum class Action : uint8_t { kReport, kHold, kRelease };

@@ -52,7 +52,7 @@ std::vector<PeerView> Health::Peers() const {
     const uint64_t digest = id == node.id() ? cluster->schema().digest() : info.schema_digest;
     if (digest != 0) peer.schema_version = absl::StrCat(absl::Hex(digest, absl::kZeroPad16));
     if (const auto member = members.find(id); member != members.end())
-      peer.release = ReleaseOf(member->second);
+      peer.release = member->second.release;
     const gossip::EndpointState* state = node.gossip().Find(id);
     peer.restoring =
         id == node.id() ? node.restoring() : cluster::RepairNotice::Of(state).restoring;

@@ -107,8 +107,7 @@ base::Task<ResponsesByNode<ReadinessReport>> Readiness::Ask(std::vector<ring::No
       context_.deps, std::move(peers),
       {.verb = rpc::kReadinessVerb, .body = backup::EncodeRecord(request)}, kReadinessTimeout);
   for (const auto& [id, report] : reports) {
-    if (!report.ok() && !absl::IsUnimplemented(report.status()))
-      context_.node.liveness().Suspect(id);
+    if (!report.ok()) context_.node.liveness().Suspect(id);
   }
   co_return reports;
 }
@@ -132,10 +131,7 @@ std::string Readiness::Objection(const ResponsesByNode<ReadinessReport>& reports
     const ring::NodeId& id = each.first;
     const auto& report = each.second;
     if (report.ok() && is_near(id)) live.insert(report->used.begin(), report->used.end());
-    // An earlier release uses whoever has responded to it.
-    const bool uses =
-        report.ok() ? report->Uses(self)
-                    : absl::IsUnimplemented(report.status()) && context_.gossiper.HasCalled(id);
+    const bool uses = report.ok() && report->Uses(self);
     const bool is_cut_off =
         report.ok() && std::ranges::none_of(report->used, [&](const auto& other) {
           return other != id && (is_near(id) || is_near(other));

@@ -21,7 +21,7 @@ std::string WhyUnavailable(Node& node, const PeerView& peer, const ReadinessRepo
   if (!peer.health.can_write()) return peer.health.Describe();
   if (own == reports.end()) return "it is down";
   const auto& report = own->second;
-  if (!report.ok() && !absl::IsUnimplemented(report.status())) return "it does not respond";
+  if (!report.ok()) return "it does not respond";
   if (const auto disk = cluster::DiskNotice::Of(node.gossip(), peer.info.id);
       disk.has_value() && disk->full)
     return "its disk is full";
@@ -32,9 +32,7 @@ std::string WhyUnavailable(Node& node, const PeerView& peer, const ReadinessRepo
     return "it has not fetched the ranges that it got while it was away";
   // A node that joins takes writes before it takes clients.
   if (peer.info.status == ring::NodeStatus::kJoining) return "";
-  if (report.ok()) return report->verdict.reason;
-  if (peer.restoring) return "it is restoring data that it has lost";
-  return peer.info.serving ? "" : "it takes no clients";
+  return report->verdict.reason;
 }
 
 struct StopScenario {

@@ -8,6 +8,7 @@
 
 #include <netdb.h>
 #include <algorithm>
+#include <boost/beast/http/status.hpp>
 #include <future>
 #include <list>
 #include <optional>
@@ -30,32 +31,7 @@ constexpr absl::Duration kRequestMax = absl::Seconds(10);
 constexpr absl::Duration kIdleMax = absl::Minutes(2);
 
 std::string_view Reason(int status) {
-  switch (status) {
-    case 200:
-      return "OK";
-    case 307:
-      return "Temporary Redirect";
-    case 400:
-      return "Bad Request";
-    case 401:
-      return "Unauthorized";
-    case 403:
-      return "Forbidden";
-    case 404:
-      return "Not Found";
-    case 405:
-      return "Method Not Allowed";
-    case 413:
-      return "Content Too Large";
-    case 431:
-      return "Request Header Fields Too Large";
-    case 503:
-      return "Service Unavailable";
-    case 505:
-      return "HTTP Version Not Supported";
-    default:
-      return "Error";
-  }
+  return obsolete_reason(boost::beast::http::int_to_status(status));
 }
 
 std::string ToAnswer(const Page& page, const Request& request) {

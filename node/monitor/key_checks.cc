@@ -49,8 +49,6 @@ void ReportMasterKey(Examination* exam) {
                             " of the schedule's location need, up to ", backups.back()),
                "Put the key's line back, or prune these backups (docs/guides/encryption.md).",
                {exam->Tool("backup list")}});
-  // A coordinator of an earlier release would show the report.
-  if (exam->state->transition().format_level < kEncryptionLevel) return;
   const auto& keyring = exam->local.options().keyring;
   const auto key = keyring == nullptr ? std::nullopt : keyring->newest();
   exam->Add({Finding::kNotice, kKeyReport, key.has_value() ? encryption::ShowKeyId(*key) : kNoKey});

@@ -155,8 +155,7 @@ base::Task<absl::StatusOr<Report>> Monitor::Ask(ring::NodeInfo node, View view,
                                                 base::Deadline deadline) {
   if (node.id == local_.node().id()) co_return co_await OwnReport(view, deadline);
   if (!local_.node().liveness().IsAlive(node.id)) co_return absl::UnavailableError("it is down");
-  const bool with_roles = view <= View::kSlowQueries &&
-                          local_.node().cluster()->transition().format_level >= rpc::kOwnersLevel;
+  const bool with_roles = view <= View::kSlowQueries;
   const auto body = co_await local_.deps().transport.Call(
       {.to = node.internode,
        .verb = rpc::kReportVerb,
@@ -210,14 +209,12 @@ base::Task<void> Monitor::AddClusterFindings(Survey* survey, base::Deadline dead
                  f.subject == address;
         }))
       continue;
-    Finding finding{Finding::kWarning, "not_checked", address,
-                    base::StrCat("the node sent no report: ", why.message()), "Upgrade it."};
-    if (!absl::IsUnimplemented(why)) {
-      finding.advice =
-          "Run the doctor again. If the node stays silent, read its log and restart it.";
-      finding.commands = {StartCommand(node), RestartCommand(node)};
-    }
-    exam.Add(std::move(finding));
+    exam.Add({Finding::kWarning,
+              "not_checked",
+              address,
+              base::StrCat("the node sent no report: ", why.message()),
+              "Run the doctor again. If the node stays silent, read its log and restart it.",
+              {StartCommand(node), RestartCommand(node)}});
   }
   survey->report.Merge({.findings = std::move(exam.findings)});
   AddressCommands(exam, &survey->report.findings);

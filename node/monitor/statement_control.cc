@@ -171,8 +171,6 @@ base::Task<void> StatementControl::AskNode(ring::NodeInfo node, const Request* r
                                           .verb = rpc::kStatementsVerb,
                                           .body = backup::EncodeRecord(*request)},
                                          deadline);
-  if (absl::IsUnimplemented(body.status()))
-    body = absl::UnimplementedError("it runs an earlier release");
   auto response =
       body.ok() ? backup::DecodeRecord<Response>(*body, "its statements") : body.status();
   if (response.ok()) co_return all->Merge(*std::move(response));

@@ -19,13 +19,13 @@
 #include "data/schema/views.h"
 #include "node/health/context.h"
 #include "node/node_options.h"
+#include "ring/features.h"
 #include "rpc/verbs/purge.h"
 
 namespace tholos::node {
 namespace {
 
 constexpr size_t kPurgeWorksMax = 64;
-constexpr uint32_t kPurgeLevel = 13;
 
 bool IsSameStep(const PurgeStepRequest& a, const PurgeStepRequest& b) {
   return a.id == b.id && a.names == b.names && a.members_epoch == b.members_epoch &&
@@ -88,8 +88,6 @@ absl::Status Purger::CheckCluster(const PurgeRequest& request) const {
   if (request.names.empty()) return base::InvalidRequest("name a keyspace or a table");
   for (const std::string& name : request.names)
     THOLOS_RETURN_IF_ERROR(CheckName(state->schema(), name, request.dropped));
-  if (state->transition().format_level < kPurgeLevel)
-    return absl::FailedPreconditionError("a purge needs the upgrade to release 0.6 to be final");
   if (context_.node.metadata().metadata()->ring_change.has_value())
     return absl::FailedPreconditionError(
         "a purge cannot run during a ring change. `tholos tasks --wait` waits for its end");
@@ -127,7 +125,7 @@ base::Task<absl::Status> Purger::Publish(PurgeReport report) {
   const std::string body = backup::EncodeRecord(report);
   if (body == published_) co_return absl::OkStatus();
   const ring::ClusterState::Ptr state = context_.node.cluster();
-  if (state->transition().format_level >= kPurgeReportsLevel) {
+  if (feature::kPurgeReports.IsOnAt(state->transition().format_level)) {
     std::vector<ring::NodeInfo> peers;
     for (const auto& [id, peer] : state->nodes())
       if (id != context_.node.id()) peers.push_back(peer);

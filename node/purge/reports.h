@@ -13,8 +13,6 @@
 
 namespace tholos::node {
 
-inline constexpr uint32_t kPurgeReportsLevel = 14;
-
 struct PurgeReport {
   static constexpr std::string_view kMagic = "THOLPURG";
   // What can still hold older data.

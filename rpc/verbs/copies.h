@@ -1,4 +1,4 @@
-// The verbs of cluster/copy_check.h. Any release may be sent them. An earlier one responds with kUnimplemented.
+// The verbs of cluster/copy_check.h.
 #pragma once
 
 #include "rpc/transport.h"

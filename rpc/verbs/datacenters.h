@@ -5,9 +5,6 @@
 
 namespace tholos::rpc {
 
-// They are sent only from this format level on.
-inline constexpr uint32_t kDatacentersLevel = 12;
-
 // The first of each pair crosses the link, and the second goes from the relay to the other replicas. That one is in the foreground
 // class, because two relays that wait for each other's background queues would deadlock.
 inline constexpr Verb kRelayHintsVerb{70};  // coordinator/hints/hint_relay.h
@@ -18,7 +15,6 @@ inline constexpr Verb kRelayedRepairVerb{73};
 inline constexpr Verb kLocalPrepareVerb{74};
 inline constexpr Verb kLocalAcceptVerb{75};
 inline constexpr Verb kLocalPrepareAcceptVerb{76};
-// Any release may be sent these two. An earlier one responds with kUnimplemented.
 inline constexpr Verb kNewAddressVerb{77};  // cluster/new_addresses.h
 inline constexpr Verb kPingVerb{78};
 

@@ -1,4 +1,4 @@
-// The verbs of node/health/. Any release may be sent them. An earlier one responds with kUnimplemented.
+// The verbs of node/health/. Release 0.6 responds to kStartCheckVerb with kUnimplemented.
 #pragma once
 
 #include "rpc/transport.h"

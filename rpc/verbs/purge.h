@@ -1,4 +1,4 @@
-// Begins one step of a purge on a node, and asks how far it is (node/purge/purger.h). An earlier release responds with kUnimplemented.
+// Begins one step of a purge on a node, and asks how far it is (node/purge/purger.h).
 #pragma once
 
 #include "rpc/transport.h"

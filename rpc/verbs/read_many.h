@@ -5,8 +5,6 @@
 
 namespace tholos::rpc {
 
-// From this format level on, all nodes know the verb and data::ReadCommand::row_bytes_max.
-inline constexpr uint32_t kReadManyLevel = 12;
 inline constexpr Verb kReadManyVerb{79};
 
 }  // namespace tholos::rpc

@@ -7,7 +7,6 @@
 
 namespace tholos::rpc {
 
-inline constexpr uint32_t kRepairSourceLevel = 13;
 inline constexpr Verb kRepairSourceVerb{86};
 
 }  // namespace tholos::rpc

@@ -65,7 +65,6 @@ constexpr VerbRow kVerbRows[] = {
     {Verb::kRangeExport, "RANGE_EXPORT", VerbClass::kStreaming},
     {Verb::kRangeRead, "RANGE_READ", VerbClass::kStreaming},
     {Verb::kRangeRelease, "RANGE_RELEASE", VerbClass::kStreaming},
-    {Verb::kMissedWrites, "MISSED_WRITES", VerbClass::kUrgent},
     {Verb::kPrepare, "PREPARE", VerbClass::kBulk},
     {Verb::kAccept, "ACCEPT", VerbClass::kBulk},
     {Verb::kFind, "FIND", VerbClass::kBulk},
@@ -107,7 +106,7 @@ constexpr bool VerbNumbersAreUnique() {
   size_t previous = 0;
   for (const VerbRow& row : kVerbRows) {
     const auto number = static_cast<size_t>(row.verb);
-    const bool of_earlier_release = number == 20 || number == 21 || number == 25;
+    const bool of_earlier_release = number == 20 || number == 21 || number == 25 || number == 44;
     if (number <= previous || of_earlier_release) return false;
     previous = number;
   }

@@ -191,8 +191,7 @@ TEST_F(FilesTest, AnotherEncodingIsNamedOrTold) {
   const std::string path = Write("ansi.csv", "id,name\n1,ann\n2,M\xFCller\n");
   ProcessResult result = Load("t", path);
   EXPECT_EQ(result.exit_code, 1);
-  EXPECT_THAT(result.output, HasSubstr("line 3: byte 0xFC is not UTF-8; in the encoding "
-                                       "windows-1252 it reads 'M\xC3\xBCller'"));
+  EXPECT_THAT(result.output, HasSubstr("line 3: byte 0xFC is not UTF-8; name the file's encoding"));
   EXPECT_THAT(Read(path + ".bad"), testing::StartsWith("2,M\xFCller,\"line 3: "));
   EXPECT_EQ(Load("t", path, "ENCODING = 'windows-1252'").exit_code, 0);
   EXPECT_EQ(Rows("t"), "1,ann\n2,M\xC3\xBCller\n");

@@ -732,9 +732,9 @@ INSERT INTO t JSON '{"k": 1, "l": {"a": 1}}';
 INSERT INTO t JSON '[1]';
 -- error invalid: Could not decode JSON string as a map: it is no object. (String was: [1])
 INSERT INTO t JSON '{';
--- error invalid: Could not decode JSON string as a map: JSON: expected a name in double quotes at byte 1. (String was: {)
+-- error invalid: Could not decode JSON string as a map: JSON: incomplete JSON at byte 1. (String was: {)
 INSERT INTO t JSON '';
--- error invalid: Could not decode JSON string as a map: JSON: expected a value at byte 0. (String was: )
+-- error invalid: Could not decode JSON string as a map: JSON: incomplete JSON at byte 0. (String was: )
 INSERT INTO t JSON 'null';
 -- error invalid: Could not decode JSON string as a map: it is no object. (String was: null)
 --! bind text:{"k": 6}

@@ -178,7 +178,7 @@ SELECT k FROM j WHERE l = from_json('[1, 2]') ALLOW FILTERING;
 -- k
 -- 1
 SELECT k FROM j WHERE l = from_json('[1, 2') ALLOW FILTERING;
--- error function: Could not decode JSON string '[1, 2': JSON: expected ',' or ']' at byte 5
+-- error function: Could not decode JSON string '[1, 2': JSON: incomplete JSON at byte 5
 SELECT k FROM j WHERE l = from_json('{"a": 1}') ALLOW FILTERING;
 -- error function: Expected a list, but got a map
 SELECT k FROM j WHERE c_int = from_json('"1"') ALLOW FILTERING;

@@ -280,7 +280,7 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 	if ns.view.Load() == nil {
 		ns.indirect.Store(!slices.ContainsFunc(topology.Nodes, func(each *api.TopologyNode) bool { return each.Address == source.address }))
 	}
-	ns.cluster.Store(identityOf(topology, ns.cluster.Load()))
+	ns.cluster.Store(&identity{topology.ClusterName, topology.ClusterId, topology.Nodes})
 	v := &view{datacenter: ns.config.Datacenter, source: source, rings: map[string]*ring{}}
 	for _, n := range ns.all {
 		n.listed = false
@@ -315,6 +315,9 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 }
 
 func (ns *nodes) checkCluster(source *node, topology *api.Topology) *Error {
+	if topology.ClusterId == "" { // Such a cluster would apply a repeated write twice.
+		return errorf(codes.FailedPrecondition, "%s: this client needs all nodes upgraded to release 0.6 or later", source.address)
+	}
 	if known := ns.cluster.Load(); known != nil && !known.matches(topology) {
 		return errorf(codes.FailedPrecondition, "%s belongs to another cluster, named %s", source.address, topology.ClusterName)
 	}

@@ -56,9 +56,7 @@ func (c *Client) newCall(word string, options Options) *call {
 		if options.RequestID == [16]byte{} {
 			cryptorand.Read(r.id)
 			r.id[6] = r.id[6]&0x0f | 0x40
-			if c.nodes.cluster.Load().id != "" { // All nodes honour the time.
-				r.time = now
-			}
+			r.time = now
 		}
 	}
 	return r

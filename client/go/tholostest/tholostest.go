@@ -113,5 +113,5 @@ func isServing(ctx context.Context, address, name string) bool {
 	}
 	defer connection.Close()
 	topology, err := api.NewTholosClient(connection).GetTopology(ctx, &api.TopologyRequest{})
-	return err == nil && topology.ClusterName == name && topology.ClusterId != ""
+	return err == nil && topology.ClusterName == name
 }

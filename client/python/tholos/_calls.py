@@ -112,10 +112,9 @@ class Call:
         self.request.timestamp = options.get("timestamp", now)
         if "request_id" not in options:
             self.request.request_id = self._process.request_ids.new(now)
-            if self._process.nodes.has_cluster_id:
-                self.request.request_time = now
-                if self._local_only:
-                    self.request.datacenter = self._process.nodes.datacenter
+            self.request.request_time = now
+            if self._local_only:
+                self.request.datacenter = self._process.nodes.datacenter
         elif options["request_id"] is not None:
             self.request.request_id = options["request_id"].bytes
         else:

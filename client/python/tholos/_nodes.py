@@ -77,11 +77,6 @@ class Nodes:
         """The cluster's time. Writes that are stamped by a wrong local clock would lose to older ones, or win over newer ones."""
         return time.time_ns() // 1000 + self._clock_offset
 
-    @property
-    def has_cluster_id(self) -> bool:
-        """All nodes run release 0.6 or later, and cannot go back."""
-        return bool(self._cluster_id)
-
     def connect(self, timeout: float) -> None:
         try:
             self._connect(time.monotonic() + timeout)
@@ -240,13 +235,15 @@ class Nodes:
             LOG.info("%s", node.error or f"{node.address} responds again")
 
     def _check_cluster(self, source: Node, topology: api.Topology) -> None:
-        # A known member is believed with another id too: a cluster gets its id at the end of an upgrade.
+        if not topology.cluster_id:  # Such a cluster would apply a repeated write twice.
+            raise Error("FAILED_PRECONDITION", f"{source.address}: this client needs all nodes upgraded to release 0.6 or later")
+        # A known member is believed with another id too: a seed may give up its empty cluster for another.
         known = topology.cluster_id == self._cluster_id or topology.host_id in self._host_ids
         if self.cluster_name is not None and not (known and topology.cluster_name == self.cluster_name):
             raise Error("FAILED_PRECONDITION", f"{source.address} belongs to another cluster, named {topology.cluster_name}")
-        self._cluster_id = topology.cluster_id or self._cluster_id
+        self._cluster_id = topology.cluster_id
         self._host_ids = {each.host_id for each in topology.nodes}
-        self._login.cluster = (self._cluster_id or topology.cluster_name).encode()
+        self._login.cluster = self._cluster_id.encode()
 
     def _install(self, source: Node, topology: api.Topology) -> None:
         self._check_cluster(source, topology)

@@ -22,9 +22,9 @@ def free_ports(count: int) -> list[int]:
 
 
 def is_serving(address: str, name: str) -> bool:
-    """Another node may have taken the port. A new cluster protects retried writes once it shows its id."""
+    """Another node may have taken the port."""
     with contextlib.suppress(Error), connect(address, timeout=0.2) as db:
-        return db._shared.nodes.cluster_name == name and db._shared.nodes.has_cluster_id
+        return db._shared.nodes.cluster_name == name
     return False
 
 

@@ -12,10 +12,6 @@ secret: ""
 # A Secret whose key master.key is a file from `tholos encryption create-key`. The nodes then encrypt their files and backups.
 masterKeySecret: ""
 
-# Nodes know each other by their pods' names. `secure` needs that, and so does a pod that replaces itself after losing
-# its volume. Turn it off only for the first upgrade from chart 0.1.0.
-advertiseNames: true
-
 image:
   repository: tholos
   tag: ""  # the chart's appVersion

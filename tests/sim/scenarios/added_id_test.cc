@@ -16,14 +16,10 @@ using Level = CqlStory::Level;
 // Nodes 0 to 2 are in one datacenter, and 3 to 5 in another.
 class Service : public CqlStory {
  public:
-  explicit Service(const char* bug = "", uint32_t format_level = 0)
+  explicit Service(const char* bug = "")
       : CqlStory({{"a"}, {"a"}, {"a"}, {"b"}, {"b"}, {"b"}},
                  "{'class': 'NetworkTopologyStrategy', 'a': 3, 'b': 3}",
                  {.seed = 3, .faults = {bug}}) {
-    if (format_level != 0)
-      cluster().Configure([format_level](int, node::NodeOptions& options) {
-        options.known_format_level = format_level;
-      });
     EXPECT_TRUE(Start());
     for (const char* statement :
          {"CREATE TABLE t.lists (k bigint PRIMARY KEY, l list<bigint>)",
@@ -207,20 +203,18 @@ TEST(KeptResult, IsReturnedToEachRetryOnAnyNode) {
   }
 }
 
-TEST(KeptResult, ThatIsTooLargeOrOfAnEarlierLevelGivesAnErrorThatSaysApplied) {
-  for (const bool is_large : {true, false}) {
-    Service service("", is_large ? 0 : replica::kRetriesLevel - 1);
-    const std::string note(is_large ? 4096 : 1, 'x');
-    ASSERT_TRUE(service.Run(0, "UPDATE t.series SET note = '" + note + "' WHERE k = 1").ok());
-    for (const char* keys : {"1", "1, 2"}) {
-      const cql::QueryOptions call = service.NewCall(Level::kQuorum);
-      EXPECT_TRUE(Drawn(service, 0, Draw(keys), call).ok());
-      const absl::Status again = Drawn(service, 1, Draw(keys), call).status();
-      EXPECT_EQ(base::CauseOf(again), ErrorCause::kApplied) << again;
-      EXPECT_TRUE(absl::IsDeadlineExceeded(again));
-    }
-    EXPECT_THAT(service.Numbers(0, "SELECT next FROM t.series WHERE k = 1"), ElementsAre(102));
+TEST(KeptResult, ThatIsTooLargeGivesAnErrorThatSaysApplied) {
+  Service service;
+  const std::string note(4096, 'x');
+  ASSERT_TRUE(service.Run(0, "UPDATE t.series SET note = '" + note + "' WHERE k = 1").ok());
+  for (const char* keys : {"1", "1, 2"}) {
+    const cql::QueryOptions call = service.NewCall(Level::kQuorum);
+    EXPECT_TRUE(Drawn(service, 0, Draw(keys), call).ok());
+    const absl::Status again = Drawn(service, 1, Draw(keys), call).status();
+    EXPECT_EQ(base::CauseOf(again), ErrorCause::kApplied) << again;
+    EXPECT_TRUE(absl::IsDeadlineExceeded(again));
   }
+  EXPECT_THAT(service.Numbers(0, "SELECT next FROM t.series WHERE k = 1"), ElementsAre(102));
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ class Transfers : public BackupStory {
  public:
   Transfers(backup::MemoryStores& stores, uint64_t seed, const base::SeededBugs& faults, int nodes,
             int factor)
-      : BackupStory(stores, nodes, seed, "datacenter1", ClusterOptions().disk_bytes, nullptr, 0,
+      : BackupStory(stores, nodes, seed, "datacenter1", ClusterOptions().disk_bytes, nullptr,
                     faults),
         nodes_(nodes),
         random_(seed) {
@@ -263,7 +263,7 @@ TEST(RestoreDefaults, ARecoveryHasTheShippedLogsUnlessABackupIsNamed) {
 TEST(RestoreDefaults, AnAbandonedLogStreamIsNotThePresent) {
   for (const bool seeded : {false, true}) {
     backup::MemoryStores stores(1);
-    BackupStory story(stores, 3, 3, "datacenter1", ClusterOptions().disk_bytes, nullptr, 0,
+    BackupStory story(stores, 3, 3, "datacenter1", ClusterOptions().disk_bytes, nullptr,
                       {seeded ? "new_stream_unnoticed" : ""});
     const auto step_clocks = [&story](absl::Duration step) {
       for (int n = 0; n < 3; ++n) story.cluster().wall_clocks().Step(n, step);
@@ -299,7 +299,7 @@ TEST(RestoreDefaults, AnAbandonedLogStreamIsNotThePresent) {
 TEST(RestoreDefaults, ATimeThatWasShownTwiceIsNeverGuessed) {
   for (const bool seeded : {false, true}) {
     backup::MemoryStores stores(1);
-    BackupStory story(stores, 3, 3, "datacenter1", ClusterOptions().disk_bytes, nullptr, 0,
+    BackupStory story(stores, 3, 3, "datacenter1", ClusterOptions().disk_bytes, nullptr,
                       {seeded ? "unshipped_time_unseen" : ""});
     story.CreateRows(3);
     ExpectOk(story.SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));

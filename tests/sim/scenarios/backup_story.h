@@ -37,9 +37,8 @@ class BackupStory {
               const std::string& datacenter = "datacenter1",
               uint64_t disk_bytes = ClusterOptions().disk_bytes,
               std::shared_ptr<encryption::Keyring> first_keyring = nullptr,
-              uint32_t first_level = 0, const base::SeededBugs& faults = {})
+              const base::SeededBugs& faults = {})
       : keyring(std::move(first_keyring)),
-        known_format_level(first_level),
         options_{.stores = &stores,
                  .free_bytes_min = 1 << 20,
                  .patience = absl::Minutes(2),
@@ -54,7 +53,6 @@ class BackupStory {
                       [this](int n, node::NodeOptions& options) {
                         options.backup = options_;
                         options.keyring = keyring;
-                        options.known_format_level = known_format_level;
                         options.balance_after = absl::InfiniteDuration();
                         if (configure != nullptr) configure(n, options);
                       },
@@ -66,7 +64,6 @@ class BackupStory {
   // These three are for the boots from now on.
   std::function<void(int n, node::NodeOptions&)> configure;
   std::shared_ptr<encryption::Keyring> keyring;
-  uint32_t known_format_level = 0;
   // Restores from a backup have --replace, unless they have --merge or --as.
   bool replaces = true;
 

@@ -178,7 +178,7 @@ TEST_F(CopiesTest, CopiesOfDifferentMomentsBecomeOneNewCluster) {
       EXPECT_EQ(copy.node()->liveness().Snapshot()->size(), 3);
       EXPECT_EQ(copy.node()->metadata().metadata()->backups, "");
       EXPECT_EQ(copy.node()->metadata().metadata()->cluster_name, "staging");
-      EXPECT_NE(copy.node()->cluster_id().Shown(), log.cluster_id().Shown());
+      EXPECT_NE(copy.node()->cluster_id().Get(), log.cluster_id().Get());
     }
   }
   EXPECT_EQ(CountRows(copies_[1], "SELECT * FROM t.rows"), 1);

@@ -151,24 +151,6 @@ TEST(Encryption, AMissingKeyStopsTheStartAndChangesNothing) {
   EXPECT_EQ(story.Totals(), "20,20");
 }
 
-TEST(Encryption, NothingIsEncryptedUntilTheUpgradeIsFinal) {
-  backup::MemoryStores stores(1);
-  PrivacyStory story(stores, 3, nullptr, /*first_level=*/12);
-  story.CreateTables();
-  story.keyring = KeyringOf("a");
-  story.known_format_level = 0;
-  story.Kill(0);
-  story.Boot(0);
-  ASSERT_EQ(story.cluster().node(0)->metadata().metadata()->FormatLevel(), 12u);
-  story.WritePeople("a", "MARKER");
-  EXPECT_THAT(story.BackUp().lines, HasSubstr("this backup is not encrypted"));
-  EXPECT_THAT(story.Holders("THOLCRYP"), IsEmpty());
-  RestartAll(story);
-  story.Pass(absl::Seconds(20));
-  story.WritePeople("b", "LATER");
-  EXPECT_THAT(story.Holders("LATER"), IsEmpty());
-}
-
 TEST(Encryption, BackupsStayIncrementalAndNeedOnlyTheKey) {
   backup::MemoryStores stores(1);
   std::string plain_backup;
@@ -253,7 +235,7 @@ TEST(Encryption, WhileItIsTurnedOnNothingPlainIsShippedAndThenABackupIsTaken) {
 class KeyJuggler {
  public:
   KeyJuggler(uint64_t seed, const base::SeededBugs& faults)
-      : random_(seed), story_(stores_, 3, KeyringOf("a"), 0, faults) {
+      : random_(seed), story_(stores_, 3, KeyringOf("a"), faults) {
     story_.configure = [this](int, node::NodeOptions& options) { ReadKeyFile(options); };
     RestartAll(story_);
     story_.CreateRows(3);

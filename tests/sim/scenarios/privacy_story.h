@@ -13,9 +13,9 @@ class PrivacyStory : public BackupStory {
  public:
   PrivacyStory(backup::MemoryStores& stores, int nodes,
                std::shared_ptr<encryption::Keyring> first_keyring = nullptr,
-               uint32_t first_level = 0, const base::SeededBugs& faults = {})
+               const base::SeededBugs& faults = {})
       : BackupStory(stores, nodes, /*seed=*/3, "datacenter1", ClusterOptions().disk_bytes,
-                    std::move(first_keyring), first_level, faults) {}
+                    std::move(first_keyring), faults) {}
 
   void CreateTables(const std::string& options = "") {
     CreateRows(3);

@@ -8,6 +8,7 @@
 #include "cluster/metadata_log.h"
 #include "gmock/gmock.h"
 #include "node/node_options.h"
+#include "ring/features.h"
 #include "tests/sim/scenarios/story.h"
 
 namespace tholos::sim {
@@ -230,7 +231,7 @@ TEST(RolesInTheLog, ANodeThatWouldOpenTheClusterDoesNotStart) {
 }
 
 TEST(RolesInTheLog, AnUpgradeDoesNotBeginToEnforcePermissionsInSilence) {
-  Secured story(3, {.seed = 3}, cluster::kRolesLevel - 1, Access::kPasswords);
+  Secured story(3, {.seed = 3}, feature::kRoles.level - 1, Access::kPasswords);
   story.Admin(0, "CREATE ROLE app WITH LOGIN = true");
   story.level = 0;
   story.access = Access::kPermissions;
@@ -245,7 +246,7 @@ TEST(RolesInTheLog, AnUpgradeDoesNotBeginToEnforcePermissionsInSilence) {
 
 // So many roles that the move takes several entries. The leader dies after the first, and all nodes after the last.
 TEST(RolesInTheLog, AnInterruptedMoveOfTheStoredTablesLosesNothing) {
-  Secured story(3, {.seed = 3}, cluster::kRolesLevel - 1);
+  Secured story(3, {.seed = 3}, feature::kRoles.level - 1);
   for (const char* statement :
        {"CREATE ROLE app WITH LOGIN = true", "CREATE ROLE team", "GRANT team TO app",
         "GRANT SELECT ON t.t TO team", "CREATE SERVICE LEVEL slow WITH shares = 100",

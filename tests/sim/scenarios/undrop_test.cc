@@ -311,19 +311,17 @@ TEST_F(UndropTest, ANodesOwnSnapshotFollowsTheRingAndImportsCheckTheirTable) {
   story_.CreateRows(3);
   story_.Insert(0, 100);
   story_.Pass(absl::Seconds(1));
-  ExpectOk(SnapshotAll("monday"));
-  const auto restore = [this] {
-    const auto notes = story_.On(0, [](node::Node& node) {
-      return node.backup().RestoreOwnSnapshot(*node.cluster()->schema().FindTable("t", "rows"),
-                                              "monday");
-    });
-    return notes.ok() ? absl::StrJoin(*notes, "") : notes.status().ToString();
-  };
-  EXPECT_EQ(restore(), "");
+  const absl::Status taken = story_.On(0, [](node::Node& node) {
+    auto& snapshots = node.backup().snapshots();
+    return snapshots.Take(node.cluster()->schema().FindTable("t", "rows")->id, "monday",
+                          snapshots.ExpiryAfter(absl::Hours(24)));
+  });
+  ASSERT_EQ(taken, absl::OkStatus());
   story_.Join(3);
   story_.Join(4);
   story_.Run("TRUNCATE t.rows");
-  EXPECT_THAT(restore(), ::testing::HasSubstr("The ring has changed"));
+  ExpectOk(Undrop(
+      {.id = "monday", .names = {"t.rows"}, .mode = Request::Mode::kMerge, .partial = true}));
   EXPECT_EQ(story_.Totals(), "100,100");
 
   story_.Run("CREATE TABLE t.same (k int PRIMARY KEY, v int)");

@@ -1,6 +1,4 @@
 // Repair of what no hint brings (workload.h).
-#include "coordinator/repair/range_repair.h"
-
 #include "base/strings.h"
 #include "coordinator/coordinator_impl.h"
 #include "repair/service.h"
@@ -13,7 +11,6 @@ namespace {
 
 constexpr int kWriters = 4;
 constexpr uint64_t kKeys = 8;
-constexpr int kRanges = 4;
 constexpr absl::Duration kTimeout = absl::Seconds(2);
 
 class Repair : public Workload {
@@ -46,7 +43,7 @@ class Repair : public Workload {
     if (AwaitHealed([&] { return clients_.running() == 0; })) {
       // What was sent and given up may still arrive.
       simulation().RunFor(2 * kTimeout);
-      if (random().Chance(0.3) ? RepairRing() : RepairBySessions()) {
+      if (RepairBySessions()) {
         AwaitEqualReplicas("sets");
         CheckAlone();
       }
@@ -84,15 +81,6 @@ class Repair : public Workload {
         });
   }
 
-  using StepResult = std::optional<absl::StatusOr<coordinator::RangeRepairStep>>;
-
-  static base::Task<void> Step(node::Node* node, const base::Clock& clock,
-                               coordinator::RangeRepair repair,
-                               std::shared_ptr<StepResult> result) {
-    *result = co_await coordinator::RepairSome(node->coordinator(), node->cluster(), clock,
-                                               std::move(repair), clock.Now() + absl::Seconds(8));
-  }
-
   static base::Task<void> RunJob(node::Node* node, repair::JobRequest request,
                                  std::shared_ptr<std::optional<absl::Status>> status) {
     absl::StatusOr<repair::JobProgress> progress = repair::JobProgress();
@@ -123,48 +111,6 @@ class Repair : public Workload {
     return false;
   }
 
-  // As during a rolling upgrade: range after range by reads at ALL, each step by any node.
-  bool RepairRing() {
-    for (int i = 0; i < kRanges; ++i) {
-      coordinator::RangeRepair repair;
-      repair.range = {BoundaryAt(i), i + 1 == kRanges ? data::kMinToken : BoundaryAt(i + 1)};
-      do {
-        if (simulation().now() > healed_by()) {
-          Violation(base::StrCat("range ", i, " was not repaired ",
-                                 absl::FormatDuration(kHealingMax),
-                                 " after healing: ", last_error_));
-          return false;
-        }
-        TakeStep(AnyNode(), &repair);
-      } while (!repair.cursor.empty() || !done_);
-    }
-    return true;
-  }
-
-  static data::Token BoundaryAt(int i) {
-    return static_cast<data::Token>(static_cast<uint64_t>(data::kMinToken) +
-                                    (uint64_t{1} << 62) * static_cast<uint64_t>(i));
-  }
-
-  void TakeStep(int n, coordinator::RangeRepair* repair) {
-    done_ = false;
-    repair->table = cluster().node(n)->cluster()->schema().FindTable("t", "sets")->id;
-    const auto result = std::make_shared<StepResult>();
-    cluster().machine(n).Spawn(
-        Step(cluster().node(n), cluster().machine(n).clock(), *repair, result));
-    (void)Await([&] { return result->has_value(); }, absl::Seconds(30), "a step of a repair");
-    if (!result->has_value() || !(*result)->ok()) {
-      // The first reads may meet a connection that is being made anew.
-      if (result->has_value())
-        last_error_ = std::string(base::ToStd((*result)->status().message()));
-      simulation().RunFor(absl::Seconds(1));
-      return;
-    }
-    repair->cursor = (**result)->cursor;
-    done_ = true;
-    ++report().reads;
-  }
-
   // Cut off, the node that was away answers from what it has.
   void CheckAlone() {
     cluster().network().Isolate(cluster().name(victim_));
@@ -191,7 +137,6 @@ class Repair : public Workload {
   Nemesis nemesis_;
   Clients clients_;
   SetChecker checker_;
-  bool done_ = false;
   std::string last_error_;
 };
 

@@ -10,6 +10,7 @@
 #include "base/sim/sim_loop.h"
 #include "base/strings.h"
 #include "data/read.h"
+#include "node/migration.h"
 #include "node/monitor/failure_log.h"
 #include "node/node_options.h"
 
@@ -159,16 +160,19 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
       options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(), files,
                               transport, *member.metrics, machine.log()});
   if (!started.ok()) {
-    errors_.push_back(base::StrCat(name(n), " did not start: ", started.status().ToString()));
+    const bool has_migrated = node::HasMigrated(started.status());
+    if (!has_migrated)
+      errors_.push_back(base::StrCat(name(n), " did not start: ", started.status().ToString()));
     // It has left the cluster while it was down.
     const bool left = absl::IsFailedPrecondition(started.status());
-    simulation_.After(kRestartDelay, "supervisor", [this, n, incarnation, left] {
-      base::sim::SimNode& machine = *members_[n].machine;
-      if (!machine.running() || machine.incarnation() != incarnation) return;
-      if (left && options_.first > 0) return Retire(n);
-      machine.Kill();
-      Boot(n);
-    });
+    simulation_.After(has_migrated ? absl::ZeroDuration() : kRestartDelay, "supervisor",
+                      [this, n, incarnation, left] {
+                        base::sim::SimNode& machine = *members_[n].machine;
+                        if (!machine.running() || machine.incarnation() != incarnation) return;
+                        if (left && options_.first > 0) return Retire(n);
+                        machine.Kill();
+                        Boot(n);
+                      });
     co_return;
   }
   if (machine.incarnation() == incarnation) member.node = &machine.Own(*std::move(started));

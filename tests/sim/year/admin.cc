@@ -160,7 +160,7 @@ Task<absl::Status> Admin::Repair(std::string table) {
   do {
     v1::RepairRangeResponse response;
     THOLOS_CO_RETURN_IF_ERROR(co_await Run(n, "RepairRange", [&](node::Node& node) {
-      return node::RunRepairRange(node, NodeClock(), request, response);
+      return node::RunRepairRange(node, request, response);
     }));
     request.set_cursor(response.cursor());
     if (response.share_done() > share_done) {

@@ -116,8 +116,8 @@ std::unique_ptr<backup::Store> World::OpenStore() {
   static const std::atomic<bool> never = false;
   if (keyring_ == nullptr) return stores_.Open();
   if (stores_of_tool_ == nullptr)
-    stores_of_tool_ = std::make_unique<backup::EncryptedStores>(stores_, driver_.random(),
-                                                                *keyring_, [] { return true; });
+    stores_of_tool_ =
+        std::make_unique<backup::EncryptedStores>(stores_, driver_.random(), *keyring_);
   return *stores_of_tool_->Open("", never);
 }
 

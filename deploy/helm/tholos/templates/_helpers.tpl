@@ -39,7 +39,7 @@ restores a list of pods that no longer exist, so it decommissions nothing. `helm
 {{- end }}
 {{/* All settings but the seeds. Helm reads numbers as floats, and would print a million as 1e+06. */}}
 {{- define "tholos.settings" -}}
-{{- $settings := dict "data_directory" "/var/lib/tholos" "listen" "::" "http_listen" "::" "auto_replace" (.Values.advertiseNames | default false) }}
+{{- $settings := dict "data_directory" "/var/lib/tholos" "listen" "::" "http_listen" "::" "auto_replace" true }}
 {{- if include "tholos.secret" . }}
 {{- $_ := merge $settings (dict "certificates" "/etc/tholos-certificates" "authenticator" "password" "authorizer" "roles") }}
 {{- else }}

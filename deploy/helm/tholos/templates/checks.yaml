@@ -85,12 +85,3 @@ values --reuse-values does not take. */}}
 {{- if and (not $secret) $kept }}
 {{- fail (printf "this release was secure, and its volumes may still have data. Set secure=true, or delete them and the Secret %s-security" $name) }}
 {{- end }}
-{{- if and $secret (not .Values.advertiseNames) }}
-{{- fail "`secure` and `secret` need advertiseNames=true, because the certificate has the pods' names. A new installation is secure unless secure=false" }}
-{{- end }}
-
-{{- if and $running (not $before) }}
-{{- if or .Values.advertiseNames (eq (index $running.spec.template.spec.containers 0).image (include "tholos.image" .)) }}
-{{- fail "the first upgrade from chart 0.1.0 needs advertiseNames=false, and this release's image under a new image.tag. Set advertiseNames=true in the next upgrade" }}
-{{- end }}
-{{- end }}

@@ -72,7 +72,7 @@ spec:
           {{- end }}
           args:
             - --config=/etc/tholos/tholos.yaml
-            - --advertise={{ if .Values.advertiseNames }}$(POD_NAME).{{ include "tholos.domain" . }}{{ else }}$(POD_IP){{ end }}
+            - --advertise=$(POD_NAME).{{ include "tholos.domain" . }}
             - --set=advertise_native=$(POD_IP)
             {{- /* Not in the settings file, which reaches a restarted container of a pod that lacks the volume. */}}
             {{- if and .Values.masterKeySecret (not (.Values.settings).master_key) }}

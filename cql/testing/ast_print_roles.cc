@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "cql/ast.h"
+#include "cql/testing/ast_print.h"
 #include "cql/text.h"
 
 namespace tholos::cql {

@@ -1,4 +1,4 @@
-#include "cql/ast.h"
+#include "cql/testing/ast_print.h"
 #include "cql/text.h"
 
 namespace tholos::cql {
@@ -24,7 +24,8 @@ std::string PredicateToCql(const Predicate& predicate) {
 std::string WritesToCql(const std::vector<BatchStatement::Modification>& writes) {
   std::string text;
   for (const auto& write : writes)
-    text += std::visit([](const auto& each) { return ToCql(Statement(each)); }, write) + "; ";
+    text +=
+        std::visit([](const auto& each) { return ToCql(PrintableStatement(each)); }, write) + "; ";
   return text;
 }
 

@@ -1,0 +1,63 @@
+#include "cli/pipeline.h"
+
+#include <utility>
+
+#include "cli/connection.h"
+
+namespace tholos::cli {
+
+bool IsRetriable(uint32_t code) {
+  using enum absl::StatusCode;
+  const auto error = static_cast<absl::StatusCode>(code);
+  return error == kUnavailable || error == kDeadlineExceeded || error == kAborted ||
+         error == kResourceExhausted;
+}
+
+Pipeline::Pipeline(const GlobalOptions& options, const std::string& target)
+    : timeout_ms_(static_cast<uint32_t>(absl::ToInt64Milliseconds(options.timeout()))) {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetMaxReceiveMessageSize(-1);
+  arguments.SetMaxSendMessageSize(-1);
+  session_ = client::Session::Start(
+      v1::Tholos::NewStub(client::OpenChannel(target, arguments, LoginOf(options))), target,
+      [](bool, const absl::Status&) {});
+  session_->SendAtOnce();
+}
+
+Pipeline::~Pipeline() {
+  WaitBelow(1);
+  session_->Cancel();
+  session_->WaitEnded();
+}
+
+void Pipeline::Submit(v1::SessionCall call, Callback done) {
+  if (call.timeout_ms() == 0) call.set_timeout_ms(timeout_ms_);
+  {
+    const absl::MutexLock lock(&mutex_);
+    ++open_;
+  }
+  session_->Submit(
+      std::move(call), base::MonotonicTime::Infinite(),
+      [this, done = std::move(done)](const v1::SessionAnswer* answer,
+                                     const client::Failure& failure) {
+        if (answer != nullptr) {
+          done(*answer);
+        } else {
+          v1::SessionAnswer broken;
+          broken.mutable_error()->set_code(static_cast<uint32_t>(absl::StatusCode::kUnavailable));
+          broken.mutable_error()->set_message(std::string(failure.status.message()));
+          done(broken);
+        }
+        const absl::MutexLock lock(&mutex_);
+        --open_;
+      });
+}
+
+void Pipeline::WaitBelow(int limit) {
+  const auto is_below = [this, limit]()
+                            ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return open_ < limit; };
+  const absl::MutexLock lock(&mutex_, absl::Condition(&is_below));
+}
+
+}  // namespace tholos::cli
