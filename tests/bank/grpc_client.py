@@ -4,7 +4,7 @@ import sys
 import threading
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "watch"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "watch"))
 
 from harness import PATIENCE_SECONDS, Client, api, grpc  # noqa: E402
 

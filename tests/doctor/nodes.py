@@ -16,7 +16,7 @@ from cassandra.policies import WhiteListRoundRobinPolicy
 from application import Application
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/backup"))
+sys.path.insert(0, str(ROOT / "tests/backup"))
 
 from harness import BIN  # noqa: E402
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from cassandra import cluster as driver
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "backup"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "backup"))
 
 from harness import BIN, Cluster, tool, wait_for  # noqa: E402
 

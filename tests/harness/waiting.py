@@ -1,0 +1,19 @@
+"""The one way to wait for a condition."""
+import time
+
+PATIENCE_SECONDS = 120  # Only a check that fails waits this long.
+
+
+def eventually(read, accept=bool, *, seconds=PATIENCE_SECONDS, despite=()):
+    """Calls `read` until `accept` takes its value, and returns that. The exceptions of `despite` count as "not yet"."""
+    __tracebackhide__ = True
+    give_up, pause = time.monotonic() + seconds, 0.02
+    while True:
+        try:
+            if accept(value := read()):
+                return value
+        except despite as error:
+            value = error
+        assert time.monotonic() < give_up, f"gave up waiting after {seconds} s; the last value was {value!r}"
+        time.sleep(pause)
+        pause = min(2 * pause, 0.2)
