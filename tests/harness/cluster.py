@@ -1,5 +1,6 @@
 """Nodes in a temporary directory and a network of their own, and the ways to talk to them."""
 import contextlib
+import functools
 import subprocess
 import tempfile
 from pathlib import Path
@@ -11,6 +12,7 @@ from harness.waiting import PATIENCE_SECONDS
 
 PASSWORD = "secret-of-the-superuser"
 PASSWORDS = {"authenticator": "password", "superuser_password": PASSWORD}
+NO_LOGIN = {"THOLOS_USER": "", "THOLOS_PASSWORD": ""}  # an `env` for the tool
 
 
 class Cluster(contextlib.ExitStack):
@@ -34,6 +36,12 @@ class Cluster(contextlib.ExitStack):
     @property
     def addresses(self):
         return [node.address for node in self.nodes]
+
+    @functools.cached_property
+    def location(self):
+        """A directory for backups."""
+        (self.directory / "backups").mkdir(exist_ok=True)
+        return self.directory / "backups"
 
     def add(self, **settings):
         """Returns a new node, which is not started."""
@@ -96,6 +104,25 @@ class Cluster(contextlib.ExitStack):
 
     def create_keyspace(self, name, replicas):
         self.cql(f"CREATE KEYSPACE {name} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replicas}}}")
+
+    def create_table(self, replicas=1, columns="k text PRIMARY KEY, v text"):
+        """Creates the keyspace k and the table k.t."""
+        self.create_keyspace("k", replicas)
+        self.cql(f"CREATE TABLE k.t ({columns})")
+
+    def load(self, columns, lines):
+        """Loads lines of CSV into k.t."""
+        path = self.directory / "rows.csv"
+        with open(path, "w") as rows:
+            rows.writelines(line + "\n" for line in lines)
+        self.cql(f"COPY k.t ({columns}) FROM '{path}'")
+
+    def stock_session(self):
+        """The driver knows all nodes, and has its default policies and timeouts. Requests are at QUORUM."""
+        from cassandra import ConsistencyLevel
+
+        return self.connect(profile={"consistency_level": ConsistencyLevel.QUORUM, "request_timeout": 10}, connect_timeout=5,
+                            control_connection_timeout=2)
 
     def connect(self, on=None, *, role=None, password=PASSWORD, profile=None, **options):
         """A session of Cassandra's stock driver, which uses only the node `on`, or else all. It logs in as the tool does, or as `role`.

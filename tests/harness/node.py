@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import re
+import signal
 import subprocess
 import time
 from pathlib import Path
@@ -63,6 +64,14 @@ class Node:
             self.process.kill()
             self.wait()
 
+    def pause(self):
+        """Returns when the process has stopped."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitpid(self.process.pid, os.WUNTRACED)
+
+    def resume(self):
+        self.process.send_signal(signal.SIGCONT)
+
     def refusal(self, *flags):
         """Starts the node, which must end with an error. Returns what it has logged."""
         before = len(self.log())
@@ -94,6 +103,10 @@ class Node:
 
     def cpu_seconds(self):
         return time.clock_gettime(~self.process.pid << 3 | 2)  # This is Linux's clock id for the CPU time of a process.
+
+    def memory_mib(self, field="VmRSS"):
+        """A field of /proc/PID/status."""
+        return int(re.search(rf"{field}:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[1]) / 1024
 
     def fake_clock(self, seconds):
         """Sets the offset of the wall clock. The first call takes effect at the next start, and later ones within a second."""

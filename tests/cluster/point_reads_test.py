@@ -1,28 +1,29 @@
-#!/usr/bin/env python3
 """Prepared reads of one row answer as the general read path does, on a real node with two shards.
 
 The reference is the same statement with PER PARTITION LIMIT, which keeps it off the short path
-(cql/statements/point_read.h). THOLOS_SEED selects other histories. The last line counts the checks.
+(cql/statements/point_read.h). THOLOS_SEED selects other histories.
 """
-
 import random
-import sys
-import time
 from decimal import Decimal
 
+import pytest
 from cassandra import InvalidRequest, Unauthorized, Unavailable
 from cassandra.cluster import NoHostAvailable
 from cassandra.protocol import SyntaxException
 from cassandra.query import ConsistencyLevel
+from cluster.one_node import refused
+from harness import SEED, eventually
 
-sys.dont_write_bytecode = True
-
-from point_node import SEED, refused, run_checks  # noqa: E402
-
+pytestmark = pytest.mark.product
 SHORT = "tholos_native_answered_at_once_total"
 
 
-def random_histories(node, session):
+@pytest.fixture(scope="module", params=[4, 5], ids="v{}".format)
+def version(request):
+    return request.param
+
+
+def test_random_histories(server, session):
     generator = random.Random(SEED + session.cluster.protocol_version)
     session.execute("CREATE TABLE t.wide (a int, b text, c decimal, d int, s int STATIC, v text, m map<int, int>, "
                     "PRIMARY KEY ((a, b), c, d)) WITH CLUSTERING ORDER BY (c DESC, d ASC)")
@@ -31,7 +32,7 @@ def random_histories(node, session):
     reads = [(session.prepare(text), session.prepare(text + " PER PARTITION LIMIT 9"), width) for text, width in (
         (f"SELECT * FROM t.wide WHERE {row}", 4), (f"SELECT m, s, c, s FROM t.wide WHERE {row}", 4),
         ("SELECT v FROM t.wide WHERE a = ? AND b = ? AND d = 1 AND c = ?", 3), ("SELECT * FROM t.counts WHERE a = ?", 1))]
-    before, found = node.metric(SHORT), 0
+    before, found = server.node.metric(SHORT), 0
     for step in range(400):
         key = (generator.randrange(6), "b", Decimal(generator.choice(("1.0", "1.00", "2"))), generator.randrange(2))
         partition = f"a = {key[0]} AND b = 'b'"
@@ -48,7 +49,7 @@ def random_histories(node, session):
                               f"DELETE FROM t.wide {using} WHERE {partition} AND c > 1",
                               f"DELETE v, m FROM t.wide {using} WHERE {where}")))))
         if step % 100 == 50:
-            node.tool("flush")
+            server.local("flush")
         if step == 300:
             session.execute("TRUNCATE t.wide")
         for short, general, width in reads:
@@ -58,24 +59,18 @@ def random_histories(node, session):
             found += len(rows)
     assert found > 400, found
     # The driver has one connection, so the other reads went to the other shard.
-    assert 200 < node.metric(SHORT) - before < 1400
+    assert 200 < server.node.metric(SHORT) - before < 1400
 
 
-def changes_reach_the_next_read(node, session):
+def test_changes_reach_the_next_read(server, session):
     session.execute("CREATE TABLE t.one (k int PRIMARY KEY, v int)")
     session.execute("CREATE ROLE IF NOT EXISTS reader WITH PASSWORD = 'secret' AND LOGIN = true")
     session.execute("GRANT SELECT ON t.one TO reader")
-    reader = node.connect(session.cluster.protocol_version, "reader")
+    reader = server.login(session.cluster.protocol_version, "reader")
     read = reader.prepare("SELECT * FROM t.one WHERE k = ?")
 
     def rows():
         return [list(reader.execute(read, (k,))) for k in range(8)]
-
-    def until(condition):
-        deadline = time.monotonic() + 20
-        while not condition():
-            assert time.monotonic() < deadline
-            time.sleep(0.1)
 
     for k in range(8):
         session.execute(f"INSERT INTO t.one (k, v) VALUES ({k}, 1)")
@@ -84,13 +79,13 @@ def changes_reach_the_next_read(node, session):
     assert rows() == [[(k, 1, None)] for k in range(8)]
     for k in range(8):
         session.execute(f"INSERT INTO t.one (k, v) VALUES ({k}, 2) USING TTL 1")
-    until(lambda: rows() == [[]] * 8)
+    eventually(lambda: rows() == [[]] * 8, seconds=20)
     session.execute("REVOKE SELECT ON t.one FROM reader")
-    until(lambda: all(refused(Unauthorized, reader, read, (k,)) for k in range(8)))
+    eventually(lambda: all(refused(Unauthorized, reader, read, (k,)) for k in range(8)), seconds=20)
     reader.cluster.shutdown()
 
 
-def errors_are_those_of_the_general_path(_, session):
+def test_errors_are_those_of_the_general_path(session):
     session.execute("CREATE TABLE t.names (k text PRIMARY KEY, v int)")
     read = session.prepare("SELECT v FROM t.names WHERE k = ?")
     for key in ("", None, "x" * 70_000):
@@ -99,18 +94,10 @@ def errors_are_those_of_the_general_path(_, session):
     assert all(refused((Unavailable, NoHostAvailable), session, read, (str(k),)) for k in range(8))
 
 
-def using_timeout(_, session):
+def test_using_timeout(session):
     assert len(list(session.execute("SELECT key FROM system.local USING TIMEOUT 2000ms"))) == 1
     assert refused(InvalidRequest, session, "SELECT key FROM system.local USING TIMEOUT 1mo")
     assert refused(SyntaxException, session, "SELECT key FROM system.local USING TIMEOUT 5")
     session.execute("CREATE TABLE t.late (timeout int PRIMARY KEY)")
-    try:
+    with pytest.raises(Exception, match="deadline"):
         session.execute("SELECT timeout FROM t.late USING TIMEOUT 1ns")
-    except Exception as error:
-        assert "deadline" in str(error), error
-    else:
-        raise AssertionError("a read ended within a nanosecond")
-
-
-if __name__ == "__main__":
-    sys.exit(run_checks(random_histories, changes_reach_the_next_read, errors_are_those_of_the_general_path, using_timeout))

@@ -1,24 +1,25 @@
-#!/usr/bin/env python3
 """Prepared writes and their batches do what the general write path does, on a real node with two shards.
 
 The reference is the same statement with a custom payload, which keeps it off the short path (cql/point_writes.h).
-THOLOS_SEED selects other histories. The last line counts the checks.
+THOLOS_SEED selects other histories.
 """
-
 import random
-import sys
-import time
 
+import pytest
 from cassandra import InvalidRequest, Unauthorized, Unavailable
 from cassandra.cluster import NoHostAvailable
 from cassandra.query import UNSET_VALUE, BatchStatement, BatchType, ConsistencyLevel
+from cluster.one_node import refused
+from harness import SEED, eventually
 
-sys.dont_write_bytecode = True
-
-from point_node import SEED, refused, run_checks  # noqa: E402
-
+pytestmark = pytest.mark.product
 SHORT = "tholos_native_point_writes_total"
 GENERAL = {"path": b"general"}
+
+
+@pytest.fixture(scope="module", params=[4, 5], ids="v{}".format)
+def version(request):
+    return request.param
 
 
 def outcome(session, statement, values, payload=None):
@@ -28,7 +29,7 @@ def outcome(session, statement, values, payload=None):
         return str(error).replace("general", "short")
 
 
-def random_histories(node, session):
+def test_random_histories(server, session):
     generator = random.Random(SEED + session.cluster.protocol_version)
     for name in ("short", "general"):
         session.execute(f"CREATE TABLE t.{name} (a int, b text, c int, v text, s frozen<set<int>>, PRIMARY KEY ((a, b), c))")
@@ -48,7 +49,7 @@ def random_histories(node, session):
         rows = session.execute(f"SELECT a, b, c, v, s, writetime(v), ttl(v) FROM t.{name}")
         return [(*row[:-1], row[-1] is None) for row in rows], list(session.execute(f"SELECT * FROM t.{name}_counts"))
 
-    before, clock = node.metric(SHORT), session.cluster.timestamp_generator
+    before, clock = server.node.metric(SHORT), session.cluster.timestamp_generator
     for step in range(300):
         short, general, markers = generator.choice(writes)
         values = [generator.choice(choices[marker]) for marker in markers]
@@ -57,10 +58,10 @@ def random_histories(node, session):
         assert contents("short") == contents("general"), (SEED, step, short.query_string, values)
     session.cluster.timestamp_generator = clock
     assert all(contents("short"))
-    assert 150 < node.metric(SHORT) - before < 300
+    assert 150 < server.node.metric(SHORT) - before < 300
 
 
-def collections_and_batches(node, session):
+def test_collections_and_batches(server, session):
     generator = random.Random(SEED + session.cluster.protocol_version)
     session.execute("CREATE TYPE t.place (x int, tags frozen<set<int>>)")
     for name in ("short", "general"):
@@ -71,7 +72,8 @@ def collections_and_batches(node, session):
                "s": [[], [3, 1, 3], [*range(70)], *absent], "m": [{}, {"b": 1, "a": 2}, *absent], "l": [[], [2, 1], *absent],
                "u": [(1, [2, 1]), (None, None), *absent], "k": ["a", "", *absent], "t": [0, 9999]}
     row = "WHERE a = ? AND c = ?"
-    writes = [({name: session.prepare(text.replace("#", f"t.{name}_rich")) for name in ("short", "general")}, markers) for text, markers in (
+    writes = [({name: session.prepare(text.replace("#", f"t.{name}_rich")) for name in ("short", "general")}, markers)
+              for text, markers in (
         ("INSERT INTO # (a, c, fixed, v, s, m, l, u) VALUES (?, ?, ?, ?, ?, ?, ?, ?) USING TTL ?", "acvvsmlut"),
         ("UPDATE # SET s = s + ?, m[?] = ?, l = l + ? " + row, "skilac"), ("UPDATE # SET s = s - ?, s = s + {?}, u.x = ? " + row, "siiac"),
         ("UPDATE # SET l = ? + l, m = m + ?, v = ? " + row, "lmvac"), ("UPDATE # SET fixed = ? WHERE a = ?", "va"),
@@ -89,7 +91,7 @@ def collections_and_batches(node, session):
             batch.add(statements[name], values)
         return batch, None
 
-    before, clock = node.metric(SHORT), session.cluster.timestamp_generator
+    before, clock = server.node.metric(SHORT), session.cluster.timestamp_generator
     for step in range(200):
         chosen = [(statements, [generator.choice(choices[marker]) for marker in markers])
                   for statements, markers in generator.choices(writes, k=generator.choice([1, 1, 2, 6]))]
@@ -99,10 +101,10 @@ def collections_and_batches(node, session):
         assert str(outcome(session, *request("short", chosen, kind))) == general, (SEED, step)
         assert contents("short") == contents("general"), (SEED, step, chosen)
     session.cluster.timestamp_generator = clock
-    assert 100 < node.metric(SHORT) - before < 200
+    assert 100 < server.node.metric(SHORT) - before < 200
 
 
-def heavy_rows_reach_every_reader(_, session):
+def test_heavy_rows_reach_every_reader(session):
     session.execute("CREATE TABLE t.heavy (k int, c int, n int, s set<int>, all set<int> STATIC, PRIMARY KEY (k, c))")
     add = session.prepare("UPDATE t.heavy SET s = s + ?, all = all + ?, n = ? WHERE k = 0 AND c = 0")
     session.execute(add, (range(500), range(500), 0))
@@ -114,11 +116,11 @@ def heavy_rows_reach_every_reader(_, session):
     assert session.execute("SELECT sum(n), count(s) FROM t.heavy").one() == (519, 1)
 
 
-def changes_reach_the_next_write(node, session):
+def test_changes_reach_the_next_write(server, session):
     session.execute("CREATE TABLE t.one (k int PRIMARY KEY, v int)")
     session.execute("CREATE ROLE IF NOT EXISTS writer WITH PASSWORD = 'secret' AND LOGIN = true")
     session.execute("GRANT MODIFY ON t.one TO writer")
-    writer = node.connect(session.cluster.protocol_version, "writer")
+    writer = server.login(session.cluster.protocol_version, "writer")
     write = writer.prepare("INSERT INTO t.one (k, v) VALUES (1, ?)")
     for change, expires in (("TRUNCATE t.one", False), ("ALTER TABLE t.one WITH default_time_to_live = 999", True)):
         writer.execute(write, (0,))
@@ -126,14 +128,11 @@ def changes_reach_the_next_write(node, session):
         writer.execute(write, (1,))
         assert [(v, bool(ttl)) for v, ttl in session.execute("SELECT v, ttl(v) FROM t.one")] == [(1, expires)]
     session.execute("REVOKE MODIFY ON t.one FROM writer")
-    deadline = time.monotonic() + 20
-    while not refused(Unauthorized, writer, write, (2,)):
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+    eventually(lambda: refused(Unauthorized, writer, write, (2,)), seconds=20)
     writer.cluster.shutdown()
 
 
-def warnings_and_errors_arrive(_, session):
+def test_warnings_and_errors_arrive(session):
     session.execute("CREATE TABLE t.lists (k int PRIMARY KEY, v frozen<list<tinyint>>)")
     write = session.prepare("INSERT INTO t.lists (k, v) VALUES (?, ?)")
     assert "elements" in outcome(session, write, (1, [0] * 12_000))[0]
@@ -143,12 +142,12 @@ def warnings_and_errors_arrive(_, session):
     assert list(session.execute("SELECT * FROM t.lists")) == [(1, [0])]
 
 
-def conditions_run_on_the_shard_of_their_partition(node, session):
+def test_conditions_run_on_the_shard_of_their_partition(server, session):
     session.execute("CREATE TABLE t.claims (a int, b int, v int, PRIMARY KEY ((a, b)))")
     claim = session.prepare("INSERT INTO t.claims (v, b, a) VALUES (?, ?, ?) IF NOT EXISTS")
 
     def inserts():
-        return [node.metric(f'tholos_cql_statements_total{{kind="insert",shard="{shard}"') for shard in (0, 1)]
+        return [server.node.metric(f'tholos_cql_statements_total{{kind="insert",shard="{shard}"') for shard in (0, 1)]
 
     before = inserts()
     for key in range(16):
@@ -157,8 +156,3 @@ def conditions_run_on_the_shard_of_their_partition(node, session):
         assert rows.count((False, 1, key, winner)) == 3, rows
     low = sum((token << 10) % 2**64 < 2**63 for (token,) in session.execute("SELECT token(a, b) FROM t.claims"))
     assert inserts() == [before[0] + 4 * low, before[1] + 4 * (16 - low)]
-
-
-if __name__ == "__main__":
-    sys.exit(run_checks(random_histories, collections_and_batches, heavy_rows_reach_every_reader, changes_reach_the_next_write,
-                        warnings_and_errors_arrive, conditions_run_on_the_shard_of_their_partition))
