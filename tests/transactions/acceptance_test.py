@@ -1,36 +1,17 @@
-#!/usr/bin/env python3
-"""Uses transactions through the unmodified Python driver on three real nodes. The last line counts the checks.
-
-THOLOS_BIN names the directory of the programs (build/bin).
-"""
-import argparse
+"""Transactions through the unmodified Python driver on three real nodes."""
 import functools
 import itertools
 import json
-import logging
-import os
-import signal
-import sys
-import tempfile
 import time
 import uuid
-from contextlib import ExitStack
-from pathlib import Path
 
+import pytest
 from cassandra import ConsistencyLevel, InvalidRequest, Unauthorized, Unavailable
-from cassandra import cluster as driver
-from cassandra.auth import PlainTextAuthProvider
-from cassandra.policies import FallthroughRetryPolicy, RoundRobinPolicy, WhiteListRoundRobinPolicy
+from cassandra.policies import FallthroughRetryPolicy, RoundRobinPolicy
 from cassandra.protocol import ConfigurationException
 from cassandra.query import BatchStatement, SimpleStatement, tuple_factory
+from harness import PASSWORD, PASSWORDS, Cluster, eventually
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "backup"))
-
-from harness import Cluster, run_checks, tool, wait_for  # noqa: E402
-
-PASSWORD = "password-of-the-transaction-tests"
-SETTINGS = ("authenticator=password", "authorizer=roles", "audit_log=audit.log", "audit_statements=bank")
 SCHEMA = """
     CREATE KEYSPACE shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3};
     CREATE KEYSPACE bank WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3};
@@ -58,31 +39,25 @@ UNSOLD, SOLD_ONE, SOLD_TWO = (2, 100, None), (1, 90, 2), (0, 80, 1)
 
 
 class Database:
-    def __init__(self, cluster, stack):
-        self.cluster, self.stack, self.keys = cluster, stack, itertools.count(7_000_001)
+    def __init__(self, cluster):
+        self.cluster, self.keys = cluster, itertools.count(7_000_001)
         cluster.cql(SCHEMA)
         self.session = self.connect("tholos")
         self.checkout = self.session.prepare(CHECKOUT)
 
-    def connect(self, role, policy=None, node=1):
-        profile = driver.ExecutionProfile(policy or RoundRobinPolicy(), FallthroughRetryPolicy(), ConsistencyLevel.QUORUM,
-                                          row_factory=tuple_factory)
-        return self.stack.enter_context(driver.Cluster(
-            [self.cluster.address(node)], auth_provider=PlainTextAuthProvider(role, PASSWORD),
-            execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile})).connect(wait_for_all_pools=True)
+    def connect(self, role, on=None):
+        profile = {"retry_policy": FallthroughRetryPolicy(), "consistency_level": ConsistencyLevel.QUORUM, "row_factory": tuple_factory}
+        return self.cluster.connect(on, role=role, profile=profile if on else profile | {"load_balancing_policy": RoundRobinPolicy()})
 
-    def run(self, statement, values=None, node=1, session=None, **options):
+    def run(self, statement, values=None, node=0, session=None, **options):
         session = session or self.session
-        host = session.cluster.metadata.get_host(self.cluster.address(node))
+        host = session.cluster.metadata.get_host(self.cluster.addresses[node])
         return list(session.execute(statement, values, host=host, **options))
 
     def refuses(self, kind, text, *arguments, **options):
-        try:
+        with pytest.raises(kind) as refusal:
             self.run(*arguments, **options)
-        except kind as error:
-            assert text in str(error), error
-        else:
-            raise AssertionError(f"expected {kind.__name__}: {text}")
+        assert text in str(refusal.value)
 
     def new_key(self):
         key = next(self.keys)
@@ -95,8 +70,15 @@ class Database:
                                     f"LET o = (SELECT v FROM shop.orders WHERE k = {key})", "SELECT s.v, a.v, o.v"))[0]
 
     def audited(self, event):
-        lines = (self.cluster.directory / "1/audit.log").read_text().split("\n")[:-1]
+        lines = (self.cluster.nodes[0].data / "audit.log").read_text().split("\n")[:-1]
         return [entry for entry in map(json.loads, lines) if entry["event"] == event]
+
+
+@pytest.fixture(scope="module")
+def db():
+    with Cluster(shards=1, authorizer="roles", audit_log="audit.log", audit_statements="bank", **PASSWORDS) as cluster:
+        cluster.start(3)
+        yield Database(cluster)
 
 
 def transaction(*statements):
@@ -111,59 +93,55 @@ def new_request_id():
     return {"tholos.request_id": uuid.uuid4().bytes}
 
 
-def assert_equal(actual, expected):
-    assert actual == expected, f"\n     got {actual}\nexpected {expected}"
-
-
-def prepared_and_unprepared_transactions_span_keyspaces(db):
+def test_prepared_and_unprepared_transactions_span_keyspaces(db):
     for statement in (db.checkout, CHECKOUT.replace(":k", "%(k)s")):
         key = db.new_key()
-        for node, result, state in ((1, (True, 2), SOLD_ONE), (2, (True, 1), SOLD_TWO), (3, (False, 0), SOLD_TWO)):
-            assert_equal(db.run(statement, {"k": key}, node), [result])
-            assert_equal(db.run(f"SELECT v FROM bank.accounts WHERE k = {key}"), [(state[1],)])
-            assert_equal(db.state(key), state)
-        assert_equal(db.session.execute(statement, {"k": key}).column_names, ["[applied]", "stock.v"])
+        for node, result, state in ((0, (True, 2), SOLD_ONE), (1, (True, 1), SOLD_TWO), (2, (False, 0), SOLD_TWO)):
+            assert db.run(statement, {"k": key}, node) == [result]
+            assert db.run(f"SELECT v FROM bank.accounts WHERE k = {key}") == [(state[1],)]
+            assert db.state(key) == state
+        assert db.session.execute(statement, {"k": key}).column_names == ["[applied]", "stock.v"]
 
 
-def references_have_elements_and_fields(db):
+def test_references_have_elements_and_fields(db):
     key, let = db.new_key(), "LET r = (SELECT * FROM shop.parts WHERE k = 1)"
     db.run("INSERT INTO shop.parts (k, l, s, m, box) VALUES (1, [4, 5], {7}, {'a': 1}, {width: 2, sizes: [8]})")
-    assert_equal(db.run(transaction(let, "SELECT r.l[1], r.s[7], r.m['a'], r.box.width, r.box.sizes[0]")), [(5, 7, 1, 2, 8)])
-    assert_equal(db.run(transaction(let, "SELECT r.l[2], r.l[-1], r.s[0], r.m['b']")), [(None,) * 4])
+    assert db.run(transaction(let, "SELECT r.l[1], r.s[7], r.m['a'], r.box.width, r.box.sizes[0]")) == [(5, 7, 1, 2, 8)]
+    assert db.run(transaction(let, "SELECT r.l[2], r.l[-1], r.s[0], r.m['b']")) == [(None,) * 4]
     add = db.session.prepare(transaction(let, f"IF r.m[?] = 1 THEN UPDATE shop.stock SET v += r.l[?] WHERE k = {key}; END IF"))
-    assert_equal([db.run(add, [name, 1]) for name in "ab"], [[(True,)], [(False,)]])
-    assert_equal(db.state(key), (7, 100, None))
+    assert [db.run(add, [name, 1]) for name in "ab"] == [[(True,)], [(False,)]]
+    assert db.state(key) == (7, 100, None)
     db.refuses(InvalidRequest, "no field", transaction(let, "SELECT r.box.depth"))
     db.refuses(InvalidRequest, "only one element", transaction(let, "SELECT r.s[1..9]"))
 
 
-def the_final_select_takes_in_on_partitions(db):
+def test_the_final_select_takes_in_on_partitions(db):
     first, absent, last = db.new_key(), next(db.keys), db.new_key()
     select = db.session.prepare(transaction("SELECT k, v FROM shop.stock WHERE k IN ? LIMIT ?"))
-    assert_equal(db.run(select, [[last, absent, first, last], 9]), [(first, 2), (last, 2)])
-    assert_equal(db.run(select, [[first, last], 1]), [(first, 2)])
+    assert db.run(select, [[last, absent, first, last], 9]) == [(first, 2), (last, 2)]
+    assert db.run(select, [[first, last], 1]) == [(first, 2)]
     db.refuses(InvalidRequest, "64 partitions", select, [list(range(65)), 1])
     db.refuses(InvalidRequest, "one partition", transaction("LET r = (SELECT v FROM shop.stock WHERE k IN (1, 2) LIMIT 1)", "SELECT r.v"))
 
 
-def an_error_in_one_statement_applies_nothing(db):
+def test_an_error_in_one_statement_applies_nothing(db):
     key = db.new_key()
     db.run(transaction(f"DELETE FROM bank.accounts WHERE k = {key}"))
     db.refuses(InvalidRequest, "null", db.checkout, {"k": key})
-    assert_equal(db.state(key), (2, None, None))
+    assert db.state(key) == (2, None, None)
 
 
-def a_request_id_applies_once_on_any_node(db):
+def test_a_request_id_applies_once_on_any_node(db):
     key, payload = db.new_key(), new_request_id()
     attempts = [db.session.execute_async(db.checkout, {"k": key}, custom_payload=payload) for _ in range(3)]
-    assert_equal([each.result().one() for each in attempts], [(True, 2)] * 3)
-    assert_equal(db.state(key), SOLD_ONE)
-    assert_equal(db.run(db.checkout, {"k": key}, custom_payload=new_request_id()), [(True, 1)])
-    assert_equal(db.run(db.checkout, {"k": key}, custom_payload=payload), [(True, 2)])
-    assert_equal(db.state(key), SOLD_TWO)
+    assert [each.result().one() for each in attempts] == [(True, 2)] * 3
+    assert db.state(key) == SOLD_ONE
+    assert db.run(db.checkout, {"k": key}, custom_payload=new_request_id()) == [(True, 1)]
+    assert db.run(db.checkout, {"k": key}, custom_payload=payload) == [(True, 2)]
+    assert db.state(key) == SOLD_TWO
 
 
-def each_table_needs_its_permission(db):
+def test_each_table_needs_its_permission(db):
     needed = ("SELECT ON shop.stock", "MODIFY ON shop.stock", "SELECT ON bank.accounts", "MODIFY ON bank.accounts",
               "MODIFY ON shop.orders")
     db.run(f"CREATE ROLE clerk WITH PASSWORD = '{PASSWORD}' AND LOGIN = true")
@@ -176,12 +154,12 @@ def each_table_needs_its_permission(db):
         for statement in (prepared, CHECKOUT.replace(":k", "%(k)s")):
             db.refuses(Unauthorized, permission.split()[-1], statement, {"k": key}, session=clerk)
         db.run(f"GRANT {permission} TO clerk")
-    assert_equal(db.state(key), UNSOLD)
-    assert_equal(db.run(prepared, {"k": key}, session=clerk), [(True, 2)])
-    wait_for("the audit of a refusal", lambda: any(entry["role"] == "clerk" for entry in db.audited("refused")), 10)
+    assert db.state(key) == UNSOLD
+    assert db.run(prepared, {"k": key}, session=clerk) == [(True, 2)]
+    eventually(lambda: any(entry["role"] == "clerk" for entry in db.audited("refused")), seconds=10)
 
 
-def a_transaction_is_audited_if_any_of_its_keyspaces_is(db):
+def test_a_transaction_is_audited_if_any_of_its_keyspaces_is(db):
     def entries(table):
         return [entry for entry in db.audited("statement") if entry["what"] == texts[table]]
 
@@ -190,25 +168,25 @@ def a_transaction_is_audited_if_any_of_its_keyspaces_is(db):
              for table in ("shop.orders", "bank.accounts")}
     for text in texts.values():
         db.run(db.session.prepare(text), [key] * 4)
-    wait_for("the audit log", lambda: entries("bank.accounts"), 10)
-    assert_equal([(entry["role"], entry["outcome"]) for entry in entries("bank.accounts")], [("tholos", "OK")])
-    assert_equal(entries("shop.orders"), [])
+    eventually(lambda: entries("bank.accounts"), seconds=10)
+    assert [(entry["role"], entry["outcome"]) for entry in entries("bank.accounts")] == [("tholos", "OK")]
+    assert entries("shop.orders") == []
     assert str(key) not in str(db.audited("statement"))
 
 
-def watches_get_the_writes(db):
+def test_watches_get_the_writes(db):
     def watch(table, *options):
         output = db.cluster.tool("watch", table, "--once", "--cursor", db.cluster.directory / table, *options)
         rows = [json.loads(line)["after"] for line in output.splitlines() if line.startswith("{")]
         return {row["v"] for row in rows if row and row["k"] == key}
 
     key = db.new_key()
-    assert_equal([watch(table, "--snapshot") for table in ("bank.accounts", "shop.orders")], [{100}, set()])
+    assert [watch(table, "--snapshot") for table in ("bank.accounts", "shop.orders")] == [{100}, set()]
     db.run(db.checkout, {"k": key})
-    assert_equal([watch(table) for table in ("bank.accounts", "shop.orders")], [{90}, {2}])
+    assert [watch(table) for table in ("bank.accounts", "shop.orders")] == [{90}, {2}]
 
 
-def full_mode_is_described_and_reaches_prepared_statements(db):
+def test_full_mode_is_described_and_reaches_prepared_statements(db):
     def is_described():
         return "transactional_mode = 'full'" in db.run("DESCRIBE TABLE shop.ordered")[0][-1]
 
@@ -222,20 +200,20 @@ def full_mode_is_described_and_reaches_prepared_statements(db):
     db.refuses(ConfigurationException, "'full' or 'off'", "ALTER TABLE shop.ordered WITH transactional_mode = 'on'")
 
 
-def the_tail_that_cqlsh_needs_is_accepted(db):
-    assert_equal(db.run(f"BEGIN TRANSACTION {put('shop.orders', db.new_key(), 1)}; COMMIT TRANSACTION; APPLY BATCH;"), [(True,)])
+def test_the_tail_that_cqlsh_needs_is_accepted(db):
+    assert db.run(f"BEGIN TRANSACTION {put('shop.orders', db.new_key(), 1)}; COMMIT TRANSACTION; APPLY BATCH;") == [(True,)]
 
 
-def mixed_reads_is_described_and_orders_writes(db):
+def test_mixed_reads_is_described_and_orders_writes(db):
     db.cluster.cql("CREATE TABLE shop.mixed (k int PRIMARY KEY, v int) WITH transactional_mode = 'mixed_reads'")
     described = db.run("DESCRIBE TABLE shop.mixed")[0][-1]
     assert "transactional_mode = 'mixed_reads'" in described, described
     db.cluster.cql(f"DROP TABLE shop.mixed; {described}")
-    assert_equal(db.run("DESCRIBE TABLE shop.mixed")[0][-1], described)
+    assert db.run("DESCRIBE TABLE shop.mixed")[0][-1] == described
     db.refuses(InvalidRequest, "TIMESTAMP", put("shop.mixed", 1, 1) + " USING TIMESTAMP 5")
 
 
-def full_mode_serves_queries_at_ordinary_levels(db):
+def test_full_mode_serves_queries_at_ordinary_levels(db):
     db.run("UPDATE shop.lines SET v = 1 WHERE k IN (0, 1) AND c IN (0, 1, 2)")
     for level in ("ONE", "LOCAL_ONE", "LOCAL_QUORUM", "EACH_QUORUM", "ALL"):
         for query, page, values in (
@@ -247,12 +225,12 @@ def full_mode_serves_queries_at_ordinary_levels(db):
                 ("sum(v) FROM shop.lines WHERE k IN (0, 1) GROUP BY k", 1, [3, 3]),
                 ("DISTINCT k FROM shop.lines WHERE k IN (0, 1)", 1, [0, 1])):
             statement = SimpleStatement(f"SELECT {query}", consistency_level=getattr(ConsistencyLevel, level), fetch_size=page)
-            assert_equal((level, query, [row[0] for row in db.run(statement)]), (level, query, values))
-    assert_equal(db.run(f"SELECT count(*) FROM shop.lines WHERE k IN {tuple(range(64))}")[0][0], 6)
+            assert (level, query, [row[0] for row in db.run(statement)]) == (level, query, values)
+    assert db.run(f"SELECT count(*) FROM shop.lines WHERE k IN {tuple(range(64))}")[0][0] == 6
     db.refuses(InvalidRequest, "64", f"SELECT count(*) FROM shop.lines WHERE k IN {tuple(range(65))}")
 
 
-def full_mode_orders_writes_and_batches_whatever_the_drivers_clock(db):
+def test_full_mode_orders_writes_and_batches_whatever_the_drivers_clock(db):
     key, backwards = db.new_key(), db.connect("tholos")
     backwards.cluster.timestamp_generator = functools.partial(next, itertools.count(1000, -1))
     batch = BatchStatement()
@@ -261,24 +239,24 @@ def full_mode_orders_writes_and_batches_whatever_the_drivers_clock(db):
     text = f"BEGIN UNLOGGED BATCH {put('shop.stock', key, 60)}; {put('shop.ordered', key, 6)}; APPLY BATCH"
     for statement, rows in ((put("shop.ordered", key, 9), [(9,)]), (put("shop.ordered", key, 8), [(8,)]),
                             (batch, [(7,)]), (text, [(6,)]), (f"DELETE FROM shop.ordered WHERE k = {key}", [])):
-        assert_equal(db.run(statement, session=backwards), [])
-        assert_equal(db.run(f"SELECT v FROM shop.ordered WHERE k = {key}"), rows)
-    assert_equal(db.state(key), (60, 70, None))
+        assert db.run(statement, session=backwards) == []
+        assert db.run(f"SELECT v FROM shop.ordered WHERE k = {key}") == rows
+    assert db.state(key) == (60, 70, None)
 
 
-def copy_from_fills_a_table_in_full_mode(db):
+def test_copy_from_fills_a_table_in_full_mode(db):
     rows, path = [(key, -key) for key in range(200)], db.cluster.directory / "rows.csv"
     path.write_text("".join(f"{key},{value}\n" for key, value in rows))
     db.cluster.cql(f"TRUNCATE shop.ordered; COPY shop.ordered (k, v) FROM '{path}'")
-    assert_equal(sorted(db.run("SELECT k, v FROM shop.ordered")), rows)
+    assert sorted(db.run("SELECT k, v FROM shop.ordered")) == rows
 
 
-def a_transaction_may_have_64_partitions(db):
-    assert_equal(db.run(transaction(*(put("shop.stock", key, 1) for key in range(64)))), [(True,)])
-    assert_equal(db.run(f"SELECT sum(v) FROM shop.stock WHERE k IN {tuple(range(64))}"), [(64,)])
+def test_a_transaction_may_have_64_partitions(db):
+    assert db.run(transaction(*(put("shop.stock", key, 1) for key in range(64)))) == [(True,)]
+    assert db.run(f"SELECT sum(v) FROM shop.stock WHERE k IN {tuple(range(64))}") == [(64,)]
 
 
-def limits_are_refused_at_once(db):
+def test_limits_are_refused_at_once(db):
     key = db.new_key()
     first = put("shop.stock", key, 0)
     large = db.session.prepare(transaction(first, "UPDATE shop.wide SET v = ? WHERE k IN (1, 2) AND c = 0"))
@@ -291,10 +269,10 @@ def limits_are_refused_at_once(db):
         began = time.monotonic()
         db.refuses(InvalidRequest, text, statement)
         assert time.monotonic() - began < 2, text
-    assert_equal(db.state(key), UNSOLD)
+    assert db.state(key) == UNSOLD
 
 
-def unavailable_applies_nothing(db):
+def test_unavailable_applies_nothing(db):
     def is_unavailable():
         try:
             db.run(read)
@@ -303,83 +281,34 @@ def unavailable_applies_nothing(db):
         return False
 
     key, payload, replicas = db.new_key(), new_request_id(), db.session.cluster.metadata.get_replicas
-    lost = next(k for k in db.keys if replicas("fragile", k.to_bytes(4, "big"))[0].address == db.cluster.address(3))
+    lost = next(k for k in db.keys if replicas("fragile", k.to_bytes(4, "big"))[0].address == db.cluster.nodes[2].address)
     read = transaction(f"SELECT v FROM fragile.notes WHERE k = {lost}")
     write = transaction(put("shop.stock", key, 0), put("fragile.notes", lost, 1), put("bank.accounts", key, 0))
-    assert_equal(db.run(read), [])
-    db.cluster.kill(3)
-    wait_for("the failure detector", is_unavailable, 30)
+    assert db.run(read) == []
+    db.cluster.nodes[2].kill()
+    eventually(is_unavailable, seconds=30)
     db.refuses(Unavailable, "", write, custom_payload=payload)
     at_all = SimpleStatement(CHECKOUT.replace(":k", str(key)), consistency_level=ConsistencyLevel.ALL)
     db.refuses(Unavailable, "ALL", at_all)
-    assert_equal(db.state(key), UNSOLD)
-    assert_equal(db.run(db.checkout, {"k": key}), [(True, 2)])
-    db.cluster.start(3)
-    db.cluster.wait_up()
-    assert_equal((db.run(read), db.state(key)), ([], SOLD_ONE))
+    assert db.state(key) == UNSOLD
+    assert db.run(db.checkout, {"k": key}) == [(True, 2)]
+    db.cluster.start()
+    assert (db.run(read), db.state(key)) == ([], SOLD_ONE)
     db.run(write, custom_payload=payload)
-    assert_equal((db.run(read), db.state(key)), ([(1,)], (0, 0, 2)))
+    assert (db.run(read), db.state(key)) == ([(1,)], (0, 0, 2))
 
 
-def a_setting_gives_the_result_of_cassandra(db):
+def test_a_setting_gives_the_result_of_cassandra(db):
     """It leaves node 3 with the setting, so it runs last."""
-    db.cluster.kill(3)
-    db.cluster.flags += ("--set", "transactions_return_applied=false")
-    db.cluster.start(3)
-    tool("--host", db.cluster.address(3), "status", "--wait-up", "3", "--timeout", "60")
-    key, session = db.new_key(), db.connect("tholos", WhiteListRoundRobinPolicy([db.cluster.address(3)]), node=3)
+    last = db.cluster.nodes[2]
+    last.kill()
+    last.configure(transactions_return_applied=False)
+    db.cluster.start()
+    key, session = db.new_key(), db.connect("tholos", on=last)
     for statement, columns, rows in (
             (CHECKOUT.replace(":k", str(key)), ["stock.v"], [(2,)]),
             (transaction("SELECT v FROM shop.stock WHERE k = -1", put("bank.accounts", key, 5)), ["v"], []),
             (transaction(put("shop.orders", key, 6)), None, [])):
         result = session.execute(session.prepare(statement))
-        assert_equal((result.column_names, list(result)), (columns, rows))
-    assert_equal(db.state(key), (1, 5, 6))
-
-
-def counted(check):
-    """The driver's errors have no common base class."""
-    @functools.wraps(check)
-    def run(db):
-        try:
-            check(db)
-        except Exception as error:
-            raise AssertionError(error) from error
-    return run
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--prefix", default="127.0.99", help="the first three parts of all addresses (%(default)s)")
-    options = parser.parse_args()
-    logging.getLogger("cassandra").setLevel(logging.CRITICAL)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    os.environ.update(THOLOS_USER="tholos", THOLOS_PASSWORD=PASSWORD, THOLOS_SUPERUSER_PASSWORD=PASSWORD)
-    flags = [word for setting in SETTINGS for word in ("--set", setting)]
-    with ExitStack() as stack:
-        work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        cluster = stack.enter_context(Cluster(work / "nodes", options.prefix, 3, "--shards", "1", *flags))
-        run_checks([counted(check) for check in (
-            prepared_and_unprepared_transactions_span_keyspaces,
-            references_have_elements_and_fields,
-            the_final_select_takes_in_on_partitions,
-            an_error_in_one_statement_applies_nothing,
-            a_request_id_applies_once_on_any_node,
-            each_table_needs_its_permission,
-            a_transaction_is_audited_if_any_of_its_keyspaces_is,
-            watches_get_the_writes,
-            full_mode_is_described_and_reaches_prepared_statements,
-            the_tail_that_cqlsh_needs_is_accepted,
-            mixed_reads_is_described_and_orders_writes,
-            full_mode_serves_queries_at_ordinary_levels,
-            full_mode_orders_writes_and_batches_whatever_the_drivers_clock,
-            copy_from_fills_a_table_in_full_mode,
-            a_transaction_may_have_64_partitions,
-            limits_are_refused_at_once,
-            unavailable_applies_nothing,
-            a_setting_gives_the_result_of_cassandra,
-        )], Database(cluster, stack))
-
-
-if __name__ == "__main__":
-    main()
+        assert (result.column_names, list(result)) == (columns, rows)
+    assert db.state(key) == (1, 5, 6)

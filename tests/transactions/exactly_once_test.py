@@ -1,48 +1,45 @@
-#!/usr/bin/env python3
-"""What applications and scripts see when schemas change, memory is short and nodes stop. The last line counts the checks.
-
-THOLOS_BIN names the directory of the programs (build/bin).
-"""
+"""What applications and scripts see when schemas change, memory is short and nodes stop."""
 import concurrent.futures
 import contextlib
 import itertools
-import logging
-import os
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
 import threading
 import time
-from pathlib import Path
 
+import pytest
 from cassandra import ConsistencyLevel, WriteTimeout
-from cassandra import cluster as driver
 from cassandra.policies import FallthroughRetryPolicy, RoundRobinPolicy
 from cassandra.protocol import OverloadedErrorMessage
 from cassandra.query import BatchStatement
+from harness import PASSWORDS, Cluster
+from harness.grpc_api import Client, grpc
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "watch"))
 
-from harness import BIN, REPLICATION, Client, Cluster, grpc, run_checks, tool  # noqa: E402
-
-PREFIX = "127.0.96"
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster(shards=1, memory="256MiB", balance_after=0) as cluster:
+        cluster.start(4)
+        cluster.create_keyspace("k", 3)
+        cluster.cql("CREATE TABLE k.hits (k int PRIMARY KEY, n counter)")
+        yield cluster
 
 
 @contextlib.contextmanager
 def connect(cluster, retry_policy=None, **options):
-    profile = driver.ExecutionProfile(RoundRobinPolicy(), retry_policy, ConsistencyLevel.QUORUM, request_timeout=40)
-    with driver.Cluster([cluster.address()], execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile}, **options) as client:
-        yield client.connect("k", wait_for_all_pools=True)
+    session = cluster.connect(profile={"load_balancing_policy": RoundRobinPolicy(), "retry_policy": retry_policy,
+                                       "consistency_level": ConsistencyLevel.QUORUM, "request_timeout": 40}, **options)
+    with session.cluster:
+        session.set_keyspace("k")
+        yield session
 
 
-def host(cluster, session, number):
-    return session.cluster.metadata.get_host(cluster.address(number))
+def host(session, node):
+    return session.cluster.metadata.get_host(node.address)
 
 
-def a_new_column_does_not_repeat_a_transaction(cluster):
+def test_a_new_column_does_not_repeat_a_transaction(cluster):
     cluster.cql("CREATE TABLE k.purses (k int PRIMARY KEY, paid list<int>)")
     for version in 3, 4, 5:
         with connect(cluster, protocol_version=version) as session:
@@ -54,22 +51,22 @@ def a_new_column_does_not_repeat_a_transaction(cluster):
             assert paid == [1], (version, paid)
 
 
-def overloaded_applies_nothing(cluster):
+def test_overloaded_applies_nothing(cluster):
     cluster.cql("CREATE TABLE k.documents (k int PRIMARY KEY, content blob); CREATE TABLE k.downloads (k int PRIMARY KEY)")
     text = ("BEGIN TRANSACTION SELECT content, content, content, content, content, content, content, content, content "
             "FROM k.documents WHERE k = ?; INSERT INTO k.downloads (k) VALUES (?); COMMIT TRANSACTION")
-    with connect(cluster, FallthroughRetryPolicy()) as session, Client(cluster.address()) as client:
+    with connect(cluster, FallthroughRetryPolicy()) as session, Client(cluster.nodes[0].address) as client:
         for k in range(41):
             session.execute("INSERT INTO documents (k, content) VALUES (%s, %s)", (k, bytes(100_000 if k else 1)))
-        download, node, refused = session.prepare(text), host(cluster, session, 1), set()
+        download, node, refused = session.prepare(text), host(session, cluster.nodes[0]), set()
         ids = itertools.count()
         # The node learns that the results are small, and then gets many requests for large ones at once.
         for _ in range(80):
             session.execute(download, (0, next(ids)), host=node)
-        cluster.nodes[1].send_signal(signal.SIGSTOP)
+        cluster.nodes[0].process.send_signal(signal.SIGSTOP)
         futures = {k: session.execute_async(download, (1 + k % 40, k), host=node) for k in itertools.islice(ids, 40)}
         time.sleep(0.3)
-        cluster.nodes[1].send_signal(signal.SIGCONT)
+        cluster.nodes[0].process.send_signal(signal.SIGCONT)
         for k, future in futures.items():
             try:
                 future.result()
@@ -88,24 +85,23 @@ def overloaded_applies_nothing(cluster):
         assert not refused & applied, f"{len(refused & applied)} of {len(refused)} refused transactions were applied"
 
 
-def a_copy_on_another_connection_does_not_run(cluster):
+def test_a_copy_on_another_connection_does_not_run(cluster):
     cluster.cql("CREATE TABLE k.ordered (k int PRIMARY KEY, l list<int>) WITH transactional_mode = 'full'")
     with connect(cluster, timestamp_generator=lambda: 7) as session:
         append = session.prepare("UPDATE ordered SET l += [?] WHERE k = 1")
         for statement in (append.bind([1]), append.bind([2]), BatchStatement().add(append, [3]), BatchStatement().add(append, [4]),
                           "BEGIN TRANSACTION UPDATE ordered SET l += [5] WHERE k IN (1, 2); COMMIT TRANSACTION"):
             for _ in range(2):
-                session.execute(statement, host=host(cluster, session, 1))
-            with contextlib.suppress(WriteTimeout):
-                session.execute(statement, host=host(cluster, session, 2))
-                raise AssertionError(f"a copy succeeded: {statement}")
+                session.execute(statement, host=host(session, cluster.nodes[0]))
+            with pytest.raises(WriteTimeout):
+                session.execute(statement, host=host(session, cluster.nodes[1]))
         assert session.execute("SELECT l FROM ordered WHERE k = 1").one().l == [1, 1, 2, 2, 3, 3, 4, 4, 5, 5]
 
 
-def streams_and_exports_keep_their_columns(cluster):
+def test_streams_and_exports_keep_their_columns(cluster):
     cluster.cql("CREATE TABLE k.people (k int PRIMARY KEY, email text, name text)")
     name = "n" * 20_000
-    with Client(cluster.address()) as client:
+    with Client(cluster.nodes[0].address) as client:
         insert = client.prepare(f"INSERT INTO k.people (k, email, name) VALUES (?, 'mail', '{name}')")
         for k in range(200):
             insert(k)
@@ -125,8 +121,7 @@ def streams_and_exports_keep_their_columns(cluster):
         assert "column email was dropped" in broken.details(), broken.details()
 
 
-def a_restart_and_a_decommission_repeat_no_increment(cluster):
-    cluster.cql("CREATE TABLE k.hits (k int PRIMARY KEY, n counter)")
+def test_a_restart_and_a_decommission_repeat_no_increment(cluster):
     keys, over, acknowledged = itertools.count(), threading.Event(), set()
     with connect(cluster) as session, concurrent.futures.ThreadPoolExecutor(24) as pool:
         def increment():
@@ -137,15 +132,15 @@ def a_restart_and_a_decommission_repeat_no_increment(cluster):
         for _ in range(24):
             pool.submit(increment)
         try:
-            cluster.stop(3)
-            cluster.start_stopped()
-            with cluster.begin("decommission", cluster.address(4)) as command, Client(cluster.address()) as client:
+            cluster.nodes[2].stop()
+            cluster.start()
+            with cluster.begin("decommission", cluster.nodes[3].address) as command, Client(cluster.nodes[0].address) as client:
                 while command.poll() is None and client.execute("SELECT peer FROM system.peers").rows.row_count == 3:
                     pass
                 with socket.socket() as probe:
-                    assert probe.connect_ex((cluster.address(4), 9042)) != 0, "the node was removed before it was drained"
+                    assert probe.connect_ex((cluster.nodes[3].address, 9042)) != 0, "the node was removed before it was drained"
                 command.communicate()
-            cluster.nodes[4].wait(60)
+            cluster.nodes[3].wait()
         finally:
             over.set()
         pool.shutdown()
@@ -154,43 +149,25 @@ def a_restart_and_a_decommission_repeat_no_increment(cluster):
     assert set(counts.values()) == {1}, f"{sum(n != 1 for n in counts.values())} of {len(counts)} increments counted twice"
 
 
-def commands_fail_if_they_do_less(cluster):
+def test_commands_fail_if_they_do_less(cluster):
     with open("/dev/full", "w") as full:
         for words in ["status"], ["cql", "-e", "DESCRIBE SCHEMA"]:
-            ran = subprocess.run([BIN / "tholos", "--host", cluster.address(), *words], stdout=full, stderr=subprocess.PIPE, check=False)
-            assert ran.returncode != 0 and b"incomplete" in ran.stderr, ran
-    assert "BEGINTOKEN" in cluster.cql("COPY k.hits TO STDOUT WITH BEGINTOKEN = 5 AND ENDTOKEN = -5", fails=True)
-    secured = Cluster(cluster.directory / "secured", "127.0.97", 1, "--shards", "1", "--set", "authenticator=password",
-                      env={"THOLOS_SUPERUSER_PASSWORD": os.urandom(12).hex()})
-    local = ["--host", secured.directory / "1/tholos.sock"]
-    with contextlib.ExitStack() as stack:
-        stack.push(secured)
-        secured.start(1)
-        tool(*local, "status", "--wait-up", "1", "--timeout", "120")
-        tool(*local, "cql", "-e", f"CREATE KEYSPACE k WITH {REPLICATION}; CREATE TABLE k.t (k int PRIMARY KEY)")
-        assert "k.t " in tool(*local, "repair", "status")
-        tool(*local, "repair", "resume")
-        secured.start(2)
-        tool(*local, "status", "--wait-up", "2", "--timeout", "120")
+            ran = cluster.run(*words, capture_output=False, stdout=full, stderr=subprocess.PIPE)
+            assert ran.returncode != 0 and "incomplete" in ran.stderr, ran
+    assert "BEGINTOKEN" in cluster.cql("COPY k.hits TO STDOUT WITH BEGINTOKEN = 5 AND ENDTOKEN = -5", code=1)
+    with Cluster(shards=1) as secured:
+        first = secured.add(**PASSWORDS)
+        secured.env.clear()
+        secured.start()
+        local = {"on": first.socket}
+        secured.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3};"
+                    "CREATE TABLE k.t (k int PRIMARY KEY)", **local)
+        assert "k.t " in secured.tool("repair", "status", **local)
+        secured.tool("repair", "resume", **local)
+        _, second = secured.start(1, **PASSWORDS)
         commands = ["repair", "status"], ["repair", "--dropped-hints"]
         for words in commands:
-            tool(*local, *words)
-        secured.kill(2)
+            secured.tool(*words, **local)
+        second.kill()
         for words in commands:
-            assert secured.address(2) in tool(*local, *words, fails=True)
-
-
-def main():
-    logging.getLogger("cassandra").setLevel(logging.CRITICAL)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    flags = ["--shards", "1", "--set", "memory=256MiB", "--set", "balance_after=0"]
-    with tempfile.TemporaryDirectory() as work, Cluster(Path(work) / "nodes", PREFIX, 4, *flags) as cluster:
-        cluster.start_stopped()
-        cluster.cql(f"CREATE KEYSPACE k WITH {REPLICATION}")
-        run_checks([a_new_column_does_not_repeat_a_transaction, overloaded_applies_nothing, a_copy_on_another_connection_does_not_run,
-                    streams_and_exports_keep_their_columns, a_restart_and_a_decommission_repeat_no_increment,
-                    commands_fail_if_they_do_less], cluster)
-
-
-if __name__ == "__main__":
-    main()
+            assert second.address in secured.tool(*words, code=1, **local)

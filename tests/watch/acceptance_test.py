@@ -1,196 +1,59 @@
-#!/usr/bin/env python3
-"""Uses `tholos watch`, Watch and WatchMany against real nodes. The last line counts the checks.
-
-    tests/watch/acceptance [WORD...]      with WORDs: only the checks whose names contain one
-
-THOLOS_BIN names the programs' directory.
-"""
+"""`tholos watch`, Watch and WatchMany against real nodes."""
 import base64
 import contextlib
-import functools
 import itertools
 import json
 import os
 import random
 import re
-import subprocess
-import sys
 import time
-from unittest import mock
 
-sys.dont_write_bytecode = True
+import pytest
+from harness import PASSWORD, PASSWORDS, ROOT, Cluster, eventually
+from harness.grpc_api import Client, api, await_row, grpc, ints_of, start_request
+from watch.consumers import SIMPLE, Consumer, Table, batch, events_in, following, keys_of, kind_of, mirror_of, new_path, unordered
 
-from harness import (  # noqa: E402
-    BIN, PATIENCE_SECONDS, REPLICATION, ROOT, Client, Cluster, api, await_row, grpc, ints_of, new_cluster, run_checks,
-    start_request, tool, wait_for)
-
-SIMPLE = "k int PRIMARY KEY, v int"
 WIDE = "k int, a int, b int, s int STATIC, v int, PRIMARY KEY (k, a, b)"
 DESCENDING = "cdc = true AND CLUSTERING ORDER BY (a DESC, b ASC)"
 DEBEZIUM = ("--format", "debezium")
 OPS = {"insert": "c", "update": "u", "static": "u", "delete": "d", "delete_range": "d", "delete_partition": "d",
        "current": "r", "reset": "t"}
-serial = itertools.count()
 
 
-def events_in(output):
-    return [json.loads(line) for line in output.split("\n")[:-1]]
+@pytest.fixture(scope="module")
+def shared():
+    with Cluster() as cluster:
+        cluster.start(3)
+        cluster.create_keyspace("k", 3)
+        yield cluster
 
 
-def kind_of(event):
-    return event["source"]["kind"]
+@pytest.fixture
+def cluster(shared):
+    """Three nodes that run, whatever an earlier test has stopped."""
+    if shared.running() != shared.nodes:
+        shared.start()
+    return shared
 
 
-def unordered(values):
-    return sorted(json.dumps(value, sort_keys=True) for value in values)
+@pytest.fixture
+def separate():
+    with Cluster(shards=1) as cluster:
+        yield cluster
 
 
-def keys_of(events):
-    return {event["after"]["k"] for event in events if event["after"]}
-
-
-def assert_equal(actual, expected, context=""):
-    assert actual == expected, f"{context}\n     got {actual}\nexpected {expected}"
+def open_watches(node):
+    return node.metric("tholos_watch_streams")
 
 
 def assert_has(text, *parts):
     assert all(part in text for part in parts), f"expected {parts} in: {text}"
 
 
-def is_deleted(row, event):
-    """A range is in the clustering order of DESCENDING."""
-    def is_inside(bound, is_start):
-        if bound is None:
-            return True
-        own, limit = ([-key[name] if name == "a" else key[name] for name in bound["key"]]
-                      for key in (row, bound["key"]))
-        return bound["inclusive"] if own == limit else (own > limit) == is_start
-
-    return event["before"].items() <= row.items() and all(
-        is_inside(bound, side == "start") for side, bound in event.get("range", {}).items())
-
-
-def mirror_of(events):
-    """Applies the events of a table as tholos.proto describes, and returns the rows as SELECT would."""
-    rows, statics = {}, {}
-    for event in events:
-        kind, row = kind_of(event), event["after"]
-        if kind == "reset":
-            rows, statics = {}, {}
-        elif kind == "static":
-            statics[row["k"]] = row
-        elif row is not None:
-            rows[tuple(row.get(name) for name in ("k", "a", "b"))] = row
-        else:
-            rows = {key: kept for key, kept in rows.items() if not is_deleted(kept, event)}
-            if kind == "delete_partition":
-                statics.pop(event["before"]["k"], None)
-    joined = [{**row, "s": statics.get(row["k"], {}).get("s")} if "s" in row else row for row in rows.values()]
-    with_rows = {row["k"] for row in joined}
-    return unordered(joined + [row for key, row in statics.items() if key not in with_rows and row["s"] is not None])
-
-
-class Table:
-    """A new table. In statements, @ stands for its name."""
-
-    def __init__(self, cluster, columns=SIMPLE, options="cdc = true"):
-        self.cluster, self.name = cluster, f"k.t{next(serial)}"
-        self.run(f"CREATE TABLE @ ({columns}) WITH {options}")
-
-    def run(self, *statements):
-        with Client(self.cluster.address(min(self.cluster.nodes))) as client:
-            return [client.execute(statement.replace("@", self.name)) for statement in statements][-1]
-
-    def run_on_all(self, statement):
-        """A replica that applied the write late would repeat it."""
-        self.cluster.cql("CONSISTENCY ALL; " + statement.replace("@", self.name))
-
-    def insert(self, keys):
-        self.run(batch(*(f"INSERT INTO @ (k, v) VALUES ({key}, {key})" for key in keys)))
-
-    def rows(self, rest="* FROM @"):
-        return unordered(json.loads(row.values[0].text) for row in self.run(f"SELECT JSON {rest}").rows.rows)
-
-    def once(self, *words, node=1):
-        with Consumer(self.cluster, self.name, "--once", *words, node=node) as consumer:
-            assert_equal(consumer.end(), (0, ""))
-            return consumer.events()
-
-    def refusal(self, *words):
-        with Consumer(self.cluster, self.name, "--once", *words) as consumer:
-            code, message = consumer.end()
-            assert code > 0 and not consumer.events(), (words, code, message, consumer.events()[:3])
-            return message
-
-    def cursor(self, *words):
-        """Returns a new file with a cursor at the end of the log."""
-        path = new_path(self.cluster)
-        assert_equal(self.once("--cursor", path, *words), [])
-        return path
-
-    def follow(self, *words, node=1):
-        return following(self.cluster, self.name, *words, node=node)
-
-
-class Consumer(contextlib.AbstractContextManager):
-    """A process of `tholos watch`."""
-
-    def __init__(self, cluster, *words, node=1, env=None, output=None):
-        self.output = output or new_path(cluster)
-        with open(self.output, "w") as file:
-            self.process = subprocess.Popen([BIN / "tholos", "--host", cluster.address(node), "watch", *words],
-                                            stdout=file, stderr=subprocess.PIPE, text=True,
-                                            env={**os.environ, **(env or {})})
-
-    def __exit__(self, *_):
-        with self.process:
-            self.process.kill()
-
-    def events(self):
-        return events_in(self.output.read_text(encoding="utf-8", errors="replace"))
-
-    def end(self):
-        """Waits for the exit, and returns its status and the error message."""
-        return self.process.wait(PATIENCE_SECONDS), self.process.stderr.read()
-
-    def until(self, what, condition):
-        def holds():
-            assert self.process.poll() is None, f"tholos watch ended before {what}: {self.end()}"
-            return condition(self.events())
-
-        try:
-            wait_for(what, holds)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; the last events: {self.events()[-5:]}") from None
-        return self.events()
-
-    def until_mirrors(self, table):
-        rows = table.rows()
-        return self.until(f"the rows {rows}", lambda events: mirror_of(events) == rows)
-
-
-@contextlib.contextmanager
-def following(cluster, *words, **options):
-    """Yields a consumer whose stream has its starting position, and its cursor file."""
-    cursor = new_path(cluster)
-    with Consumer(cluster, *words, "--cursor", cursor, **options) as consumer:
-        consumer.until("the first cursor", lambda _: cursor.exists())
-        yield consumer, cursor
-
-
-def new_path(cluster):
-    return cluster.directory / f"file{next(serial)}"
-
-
-def batch(*statements, kind="UNLOGGED"):
-    return f"BEGIN {kind} BATCH {'; '.join(statements)} APPLY BATCH"
-
-
 def summary_of(event, table):
     """Checks what all envelopes share. Returns the kind, the values that are not null, and any range's bounds."""
     source = event["source"]
-    assert_equal((event["op"], source["connector"], f"{source['keyspace']}.{source['table']}"),
-                 (OPS[source["kind"]], "tholos", table.name))
+    assert (event["op"], source["connector"], f"{source['keyspace']}.{source['table']}") == (OPS[source["kind"]], "tholos", table.name)
     assert abs(event["ts_ms"] / 1000 - time.time()) < 600, event
     row, absent = (event["before"], event["after"]) if event["op"] == "d" else (event["after"], event["before"])
     assert absent is None, event
@@ -218,20 +81,20 @@ def id_or_row(event):
 def assert_transcript(table, *steps, identity=id_or_row):
     """Each step is a statement and the summaries of its events. Returns all events. Changes that share an id fail as missing."""
     seen = 0
-    with table.follow(node=2) as (consumer, _):
+    with table.follow(on=table.cluster.nodes[1]) as (consumer, _):
         for statement, *expected in steps:
             table.run(statement)
             count = seen + len(expected)
             events = consumer.until(statement, lambda events, count=count: len(without_repeats(events, identity)) >= count)
             events = without_repeats(events, identity)
-            assert_equal(unordered(summary_of(event, table) for event in events[seen:]), unordered(expected), statement)
+            assert unordered(summary_of(event, table) for event in events[seen:]) == unordered(expected), statement
             seen = len(events)
     ids = [event["source"]["id"] for event in events if "id" in event["source"]]
     assert len(set(ids)) == len(ids), f"different changes share an id: {events}"
     return events
 
 
-def envelopes_of_rows_statics_and_deletions(cluster):
+def test_envelopes_of_rows_statics_and_deletions(cluster):
     key = {"k": 1, "a": 2, "b": 3}
     assert_transcript(
         Table(cluster, WIDE, DESCENDING),
@@ -253,7 +116,7 @@ def envelopes_of_rows_statics_and_deletions(cluster):
         ("INSERT INTO @ (k, a, b) VALUES (1, 2, 3)", ("insert", key)))
 
 
-def envelopes_of_collections_text_batches_and_lightweight_transactions(cluster):
+def test_envelopes_of_collections_text_batches_and_lightweight_transactions(cluster):
     text = "it's \"quoted\"\r\n\tback\\slash \x01 é 😀"
     literal = text.replace("'", "''")
     assert_transcript(
@@ -271,7 +134,7 @@ def envelopes_of_collections_text_batches_and_lightweight_transactions(cluster):
         ("UPDATE @ SET t = 'next' WHERE k = 5 IF t = 'won'", ("update", {"k": 5, "t": "next"})))
 
 
-def envelopes_of_counters(cluster):
+def test_envelopes_of_counters(cluster):
     assert_transcript(Table(cluster, "k int PRIMARY KEY, n counter"),
                       ("UPDATE @ SET n = n + 5 WHERE k = 1", ("update", {"k": 1, "n": 5})),
                       ("UPDATE @ SET n = n + 5 WHERE k = 1", ("update", {"k": 1, "n": 10})),
@@ -279,7 +142,7 @@ def envelopes_of_counters(cluster):
                       identity=lambda event: event["after"])  # An unchanged counter can come again under a new id.
 
 
-def envelopes_have_timestamps_and_expiry(cluster):
+def test_envelopes_have_timestamps_and_expiry(cluster):
     began = int(time.time())
     lasting, partly, wholly, staggered = (event["source"] for event in assert_transcript(
         Table(cluster),
@@ -287,7 +150,7 @@ def envelopes_have_timestamps_and_expiry(cluster):
         ("UPDATE @ USING TTL 1000 SET v = 1 WHERE k = 1", ("update", {"k": 1, "v": 1})),
         ("INSERT INTO @ (k, v) VALUES (2, 1) USING TTL 5000", ("insert", {"k": 2, "v": 1})),
         ("UPDATE @ USING TTL 1000 SET v = 2 WHERE k = 2", ("update", {"k": 2, "v": 2}))))
-    assert_equal(lasting["ts_us"], 1234567)
+    assert lasting["ts_us"] == 1234567
     for source, *ttls in (lasting, 0, 0), (partly, 1000, 0), (wholly, 5000, 5000), (staggered, 1000, 5000):
         for field, ttl in zip(("first_expiry", "row_expiry"), ttls, strict=True):
             assert began - 1 <= source[field] - ttl <= time.time() + 1 if ttl else field not in source, source
@@ -308,62 +171,62 @@ def random_writes(draw, count):
                            f"DELETE FROM @ {using} WHERE {deleted}"])
 
 
-def a_mirror_equals_select(cluster):
+def test_a_mirror_equals_select(cluster):
     table, draw = Table(cluster, WIDE, DESCENDING), random.Random(1)
     cursor, resumed = table.cursor(), []
     table.run(*random_writes(draw, 60))
-    with Consumer(cluster, table.name, "--snapshot", node=2) as live:  # The snapshot races with the writes.
-        for node in 1, 2, 3:
+    with Consumer(cluster, table.name, "--snapshot", on=cluster.nodes[1]) as live:  # The snapshot races with the writes.
+        for node in cluster.nodes:
             table.run(*random_writes(draw, 60), batch(*random_writes(draw, 10)))
-            resumed += table.once("--cursor", cursor, node=node)
-            assert_equal(mirror_of(resumed), table.rows())
+            resumed += table.once("--cursor", cursor, on=node)
+            assert mirror_of(resumed) == table.rows()
             live.until_mirrors(table)
-    assert_equal(mirror_of(table.once("--snapshot")), table.rows())
+    assert mirror_of(table.once("--snapshot")) == table.rows()
 
 
-def a_snapshot_comes_once_and_the_cursor_resumes_after_it(cluster):
+def test_a_snapshot_comes_once_and_the_cursor_resumes_after_it(cluster):
     table, cursor = Table(cluster), new_path(cluster)
     table.run_on_all("INSERT INTO @ (k, v) VALUES (1, 1)")
-    assert_equal(table.once(), [])
+    assert table.once() == []
     events = table.once("--snapshot", "--cursor", cursor)
-    assert_equal([(event["op"], event["after"]) for event in events], [("t", None), ("r", {"k": 1, "v": 1})])
-    assert_equal(table.once("--snapshot", "--cursor", cursor), [])
+    assert [(event["op"], event["after"]) for event in events] == [("t", None), ("r", {"k": 1, "v": 1})]
+    assert table.once("--snapshot", "--cursor", cursor) == []
     table.insert([2])
     saved = cursor.read_text()
     first = table.once("--snapshot", "--cursor", cursor)
-    assert_equal([summary_of(event, table) for event in first], [("insert", {"k": 2, "v": 2})])
+    assert [summary_of(event, table) for event in first] == [("insert", {"k": 2, "v": 2})]
     cursor.write_text(saved)
-    assert_equal([event["source"] for event in table.once("--cursor", cursor, node=3)], [first[0]["source"]])
+    assert [event["source"] for event in table.once("--cursor", cursor, on=cluster.nodes[2])] == [first[0]["source"]]
 
 
-def where_and_columns_select(cluster):
+def test_where_and_columns_select(cluster):
     table = Table(cluster, f"{SIMPLE}, other int")
     cases = {("--where", "k = 7"): "* FROM @ WHERE k = 7", ("--columns", "v"): "k, v FROM @",
              ("--where", "token(k) > 0", "--columns", "other"): "k, other FROM @ WHERE token(k) > 0"}
     cursors = {words: table.cursor(*words) for words in cases}
     table.insert(range(20))
     for words, select in cases.items():
-        assert_equal(mirror_of(table.once(*words, "--cursor", cursors[words])), table.rows(select), words)
-        assert_equal(mirror_of(table.once(*words, "--snapshot")), table.rows(select), words)
+        assert mirror_of(table.once(*words, "--cursor", cursors[words])) == table.rows(select), words
+        assert mirror_of(table.once(*words, "--snapshot")) == table.rows(select), words
     assert_has(table.refusal("--where", "k IN (1, 2)"), "one whole partition")
     assert_has(table.refusal("--columns", "ttl(v)"), "plain columns")
     assert_has(table.refusal("--columns", "missing"), "missing")
     assert_has(table.refusal("--consistency", "ONE"), "QUORUM")
 
 
-def parts_are_disjoint_and_complete(cluster):
+def test_parts_are_disjoint_and_complete(cluster):
     table = Table(cluster, "k int, v int, PRIMARY KEY ((k, v))")
     cursors = {part: table.cursor("--part", part) for part in ("1/3", "2/3", "3/3")}
     table.insert(range(100))
     parts = [keys_of(table.once("--part", part, "--cursor", cursor)) for part, cursor in cursors.items()]
     assert all(parts), parts
-    assert_equal(sorted(itertools.chain(*parts)), list(range(100)))
-    assert_equal([keys_of(table.once("--part", part, "--snapshot")) for part in cursors], parts)
+    assert sorted(itertools.chain(*parts)) == list(range(100))
+    assert [keys_of(table.once("--part", part, "--snapshot")) for part in cursors] == parts
     for part in "0/3", "4/3", "3":
         assert_has(table.refusal("--part", part), "I/N")
 
 
-def damaged_and_foreign_cursors_are_refused(cluster):
+def test_damaged_and_foreign_cursors_are_refused(cluster):
     table = Table(cluster)
     cursor = table.cursor()
     assert_has(Table(cluster).refusal("--cursor", cursor), "another table")
@@ -375,10 +238,10 @@ def damaged_and_foreign_cursors_are_refused(cluster):
     for text in "", "my notes!":
         cursor.write_text(text)
         assert_has(table.refusal("--cursor", cursor), "holds no cursor")
-        assert_equal(cursor.read_text(), text)
+        assert cursor.read_text() == text
 
 
-def an_expired_cursor_is_refused(cluster):
+def test_an_expired_cursor_is_refused(cluster):
     table = Table(cluster, options="cdc = {'enabled': true, 'ttl': 1}")
     cursor = table.cursor()
     saved = cursor.read_text()
@@ -391,10 +254,10 @@ def an_expired_cursor_is_refused(cluster):
             assert refused or keys_of(consumer.events()) == {1}, "a silent gap"
             return refused
 
-    wait_for("the entry to expire", is_refused)
+    eventually(is_refused)
     assert_has(table.refusal("--cursor", cursor), "no longer cover", f"remove {cursor} and add --snapshot")
     cursor.unlink()
-    assert_equal(mirror_of(table.once("--cursor", cursor, "--snapshot")), table.rows())
+    assert mirror_of(table.once("--cursor", cursor, "--snapshot")) == table.rows()
 
 
 def log_directories(table):
@@ -402,19 +265,19 @@ def log_directories(table):
     return [directory for directory, _, _ in os.walk(table.cluster.directory) if pattern.search(directory)]
 
 
-def only_a_table_with_cdc_has_a_log_and_switching_it_off_is_no_silent_gap(cluster):
+def test_only_a_table_with_cdc_has_a_log_and_switching_it_off_is_no_silent_gap(cluster):
     table = Table(cluster, options="comment = 'plain'")
     table.insert([1])
     cluster.tool("flush", table.name)
-    assert_equal(log_directories(table), [])
+    assert log_directories(table) == []
     assert_has(table.refusal(), f"ALTER TABLE {table.name} WITH cdc = true")
     table.run("ALTER TABLE @ WITH cdc = true")
     with table.follow() as (consumer, cursor):
-        wait_for("a log on each node", lambda: len(log_directories(table)) == 3)
+        eventually(lambda: len(log_directories(table)) == 3)
         table.run("ALTER TABLE @ WITH cdc = false")
         code, message = consumer.end()
         assert code > 0 and "has no change log" in message, (code, message)
-    wait_for("the logs to be removed", lambda: not log_directories(table))
+    eventually(lambda: not log_directories(table))
     table.insert([2])
     table.run("ALTER TABLE @ WITH cdc = true")
     assert_has(table.refusal("--cursor", cursor), "no longer cover")
@@ -423,7 +286,7 @@ def only_a_table_with_cdc_has_a_log_and_switching_it_off_is_no_silent_gap(cluste
         consumer.until_mirrors(table)
 
 
-def the_log_stays_within_its_size(cluster):
+def test_the_log_stays_within_its_size(cluster):
     def bytes_in(directory):
         total = 0
         for file in os.scandir(directory):
@@ -434,12 +297,11 @@ def the_log_stays_within_its_size(cluster):
     table = Table(cluster, "k text PRIMARY KEY", "cdc = {'enabled': true, 'max_size_in_mb': 4}")
     cursor = table.cursor()
     table.run(*(f"INSERT INTO @ (k) VALUES ('{os.urandom(30_000).hex()}')" for _ in range(150)))  # 9 MB of keys
-    for number in cluster.nodes:  # A flush syncs the log, so it cannot pass by being behind.
-        tool("--host", cluster.address(number), "flush", table.name)
+    for node in cluster.nodes:  # A flush syncs the log, so it cannot pass by being behind.
+        cluster.tool("flush", table.name, on=node)
     directories = log_directories(table)
-    assert_equal(len(directories), 3)
-    wait_for("logs of 2 to 4 MiB and a state file",
-             lambda: all(2 << 20 < bytes_in(directory) <= (4 << 20) + 4096 for directory in directories))
+    assert len(directories) == 3
+    eventually(lambda: all(2 << 20 < bytes_in(directory) <= (4 << 20) + 4096 for directory in directories))
     assert_has(table.refusal("--cursor", cursor), "no longer cover")
 
 
@@ -448,17 +310,17 @@ def expecting_a_reset(table):
     """The block must change the table, and reset both a running consumer and one that resumes afterwards."""
     before, cursor = table.rows(), new_path(table.cluster)
     table.once("--cursor", cursor)
-    with table.follow(node=2) as (consumer, _):
+    with table.follow(on=table.cluster.nodes[1]) as (consumer, _):
         yield
         assert table.rows() != before
         consumer.until("a reset", lambda events: "reset" in map(kind_of, events))
         consumer.until_mirrors(table)
     events = table.once("--cursor", cursor)
     assert "reset" in map(kind_of, events), events
-    assert_equal(mirror_of(events), table.rows())
+    assert mirror_of(events) == table.rows()
 
 
-def truncate_and_restore_give_a_reset(cluster):
+def test_truncate_and_restore_give_a_reset(cluster):
     table = Table(cluster)
     table.insert(range(5))
     cluster.tool("snapshot", table.name, "before", "--cluster")
@@ -470,17 +332,17 @@ def truncate_and_restore_give_a_reset(cluster):
             cluster.tool("undrop", table.name, "--snapshot", "before", mode)
 
 
-def an_import_gives_a_reset(cluster):
+def test_an_import_gives_a_reset(cluster):
     table = Table(cluster, "k int PRIMARY KEY, a text, b int")
     with expecting_a_reset(table):
         cluster.tool("import", "--table", table.name, "--work", cluster.directory,
                      ROOT / "migrate/testdata/nb/compact_static")
 
 
-def the_cursor_is_stored_before_a_reset_is_printed(cluster):
+def test_the_cursor_is_stored_before_a_reset_is_printed(cluster):
     def begins_with_a_reset(saved):
         """From an earlier cursor, a stream first sends the one that announces the reset."""
-        with Client(cluster.address()) as client:
+        with Client(cluster.nodes[0].address) as client:
             first = next(client.watch(f"SELECT * FROM {table.name}", cursor=base64.b64decode(saved)))
             return api.Change.RESET in [change.kind for change in first.changes]
 
@@ -489,17 +351,17 @@ def the_cursor_is_stored_before_a_reset_is_printed(cluster):
     earlier, modified = cursor.read_text(), cursor.stat().st_mtime_ns
     # The tool fails at its first line, as a rule within the second in which no periodic store is due.
     with Consumer(cluster, table.name, "--cursor", cursor, output="/dev/full") as consumer:
-        wait_for("the first store", lambda: cursor.stat().st_mtime_ns != modified)
+        eventually(lambda: cursor.stat().st_mtime_ns != modified)
         table.run("TRUNCATE @")
         assert_has(consumer.end()[1], "cannot write the output")
-    assert_equal((begins_with_a_reset(earlier), begins_with_a_reset(cursor.read_text())), (False, True))
+    assert (begins_with_a_reset(earlier), begins_with_a_reset(cursor.read_text())) == (False, True)
 
 
 def images_of(events):
     return [(event["op"], event["before"], event["after"]) for event in events]
 
 
-def debezium_has_row_events_with_keys_and_base64(cluster):
+def test_debezium_has_row_events_with_keys_and_base64(cluster):
     table = Table(cluster, "k blob PRIMARY KEY, v list<blob>")
     words, key = (*DEBEZIUM, "--snapshot", "--cursor", new_path(cluster)), {"k": "+/8=", "v": None}
     for statement, expected in (("INSERT INTO @ (k) VALUES (0xfbff)", ("r", None, key)),
@@ -508,14 +370,14 @@ def debezium_has_row_events_with_keys_and_base64(cluster):
                                 ("INSERT INTO @ (k) VALUES (0xfbff)", ("c", None, key))):
         table.run_on_all(statement)
         events = table.once(*words)
-        assert_equal(images_of(events), [expected], statement)
+        assert images_of(events) == [expected], statement
         source = events[0]["source"]
         assert source["db"] == "k" and source["name"] and source["version"], source
     table.run("TRUNCATE @")
-    assert_equal(images_of(table.once(*words))[-1], ("t", None, None))
+    assert images_of(table.once(*words))[-1] == ("t", None, None)
 
 
-def debezium_refuses_or_skips_what_it_cannot_express(cluster):
+def test_debezium_refuses_or_skips_what_it_cannot_express(cluster):
     table = Table(cluster, "k int, c int, s int STATIC, v text, PRIMARY KEY (k, c)")
     assert_has(table.refusal(*DEBEZIUM), "static column s", "--columns")
     assert_has(table.refusal(*DEBEZIUM, "--skip", "insert"), "--skip")
@@ -536,54 +398,54 @@ def debezium_refuses_or_skips_what_it_cannot_express(cluster):
                 assert code == 1 and f"--skip {cause}" in message and not consumer.events(), (cause, code, message)
         table.run_on_all("INSERT INTO @ (k, c, s) VALUES (1, 0, 0)")
         events = table.once(*words, "--skip", cause)
-        assert_equal({event["after"] and event["after"]["c"] for event in events}, {0, 1} if cause == "expiry" else {0}, cause)
+        assert {event["after"] and event["after"]["c"] for event in events} == ({0, 1} if cause == "expiry" else {0}), cause
 
 
-def debezium_refuses_a_later_reset_of_a_part(cluster):
+def test_debezium_refuses_a_later_reset_of_a_part(cluster):
     table = Table(cluster)
     words = (*DEBEZIUM, "--part", "1/2", "--snapshot", "--cursor", new_path(cluster))
     table.run_on_all("INSERT INTO @ (k) VALUES (1)")  # Its token is negative.
-    assert_equal(list(map(kind_of, table.once(*words))), ["current"])
+    assert list(map(kind_of, table.once(*words))) == ["current"]
     table.run("TRUNCATE @")
     assert_has(table.refusal(*words), "--skip reset")
 
 
-def a_large_row_arrives_as_its_key(cluster):
+def test_a_large_row_arrives_as_its_key(cluster):
     table, limit = Table(cluster, "k int, c int, v text, PRIMARY KEY (k, c)"), ("--row-bytes-max", "1000")
     cursor = table.cursor()
     rows = [{"k": 1, "c": c, "v": "x" * size} for c, size in enumerate((900, 1100, 900))]
     table.run_on_all(batch(*(f"INSERT INTO @ JSON '{json.dumps(row)}'" for row in rows)))
     for events in table.once(*limit, "--cursor", cursor), table.once(*limit, "--snapshot"):
-        assert_equal([(event["op"], event["key"]) for event in events if kind_of(event) == "too_large"], [("m", {"k": 1, "c": 1})])
-        assert_equal(unordered(event["after"] for event in events if event["after"]), unordered([rows[0], rows[2]]))
-    assert_equal(list(map(kind_of, table.once(*limit, "--snapshot", "--columns", "c"))), ["reset"] + 3 * ["current"])
+        assert [(event["op"], event["key"]) for event in events if kind_of(event) == "too_large"] == [("m", {"k": 1, "c": 1})]
+        assert unordered(event["after"] for event in events if event["after"]) == unordered([rows[0], rows[2]])
+    assert list(map(kind_of, table.once(*limit, "--snapshot", "--columns", "c"))) == ["reset"] + 3 * ["current"]
 
 
-def an_output_file_is_cut_back_after_a_kill_and_rotates(cluster):
+def test_an_output_file_is_cut_back_after_a_kill_and_rotates(cluster):
     table, output, rotated = Table(cluster), new_path(cluster), new_path(cluster)
     with table.follow("--snapshot", "--output", output) as (consumer, cursor):
         table.insert(range(20))
         consumer.until("the rows", lambda _: mirror_of(events_in(output.read_text())) == table.rows())
     _, length, _, name = cursor.read_text().splitlines()[1].split()
-    assert_equal(name, output.name)
+    assert name == output.name
     covered = output.read_text()[:int(length)]
     with open(output, "a") as file:
         file.write('a line that the cursor does not cover\n{"op": "half a li')
     table.run_on_all("DELETE FROM @ WHERE k = 0")
-    assert_equal(table.once("--snapshot", "--cursor", cursor, "--output", output), [])
+    assert table.once("--snapshot", "--cursor", cursor, "--output", output) == []
     whole = output.read_text()
     assert whole.startswith(covered) and whole.endswith("\n"), whole
-    assert_equal(mirror_of(events_in(whole)), table.rows())
+    assert mirror_of(events_in(whole)) == table.rows()
     output.write_text(whole + '{"op": "half a li')
     table.refusal("--cursor", cursor, "--output", rotated, "--columns", "missing")
     assert_has(cursor.read_text(), output.name)
     table.insert([20])
     table.once("--cursor", cursor, "--output", rotated)
-    assert_equal(output.read_text(), whole)
-    assert_equal(mirror_of(events_in(whole + rotated.read_text())), table.rows())
+    assert output.read_text() == whole
+    assert mirror_of(events_in(whole + rotated.read_text())) == table.rows()
 
 
-def an_output_file_that_does_not_fit_its_cursor_is_refused(cluster):
+def test_an_output_file_that_does_not_fit_its_cursor_is_refused(cluster):
     table, output = Table(cluster), new_path(cluster)
     assert_has(table.refusal("--output", output), "--cursor")
     with table.follow("--output", output) as (_, cursor):
@@ -597,32 +459,32 @@ def an_output_file_that_does_not_fit_its_cursor_is_refused(cluster):
     for bad in "", good[:-1], good.replace('"v": 1', '"v": 2'), "\n" + good:
         output.write_text(bad)
         assert_has(table.refusal(*words), "cut or changed")
-        assert_equal((output.read_text(), cursor.read_text()), (bad, saved))
+        assert (output.read_text(), cursor.read_text()) == (bad, saved)
     output.write_text(good)
     table.once(*words)
 
 
-def watch_many_starts_cancels_and_fails_each_watch_alone(cluster):
+def test_watch_many_starts_cancels_and_fails_each_watch_alone(cluster):
     table = Table(cluster)
     select = f"SELECT * FROM {table.name} WHERE k = "
-    with Client(cluster.address(2)) as client:
+    with Client(cluster.nodes[1].address) as client:
         send, responses = client.watch_many()
         news = (one for one in responses if one.HasField("error") or one.response.changes or one.response.columns)
 
         def start(watch_id, key):
             send(start_request(watch_id, select + "?", values=[api.Value(int=key)]))
             first = next(news)
-            assert_equal((first.id, [column.name for column in first.response.columns]), (watch_id, ["k", "v"]))
+            assert (first.id, [column.name for column in first.response.columns]) == (watch_id, ["k", "v"])
 
         def assert_ends(request, code):
             send(request)
             last = next(news)
-            assert_equal((last.id, last.error.code), (request.id, code.value[0]), last)
+            assert (last.id, last.error.code) == (request.id, code.value[0]), last
 
         def assert_delivered(watch_id, key):
             table.insert([key])
             message = next(news)
-            assert_equal((message.id, list(map(ints_of, message.response.changes))), (watch_id, [[key, key]]))
+            assert (message.id, list(map(ints_of, message.response.changes))) == (watch_id, [[key, key]])
 
         start(1, 10)
         start(2, 20)
@@ -635,28 +497,28 @@ def watch_many_starts_cancels_and_fails_each_watch_alone(cluster):
         start(1, 30)
         send(None)
         assert_delivered(1, 30)
-        assert cluster.open_watches(2) >= 2
+        assert open_watches(cluster.nodes[1]) >= 2
         responses.cancel()
-        wait_for("the node to close the watches", lambda: cluster.open_watches(2) == 0)
+        eventually(lambda: open_watches(cluster.nodes[1]) == 0)
 
 
-def a_consumer_fails_over_when_its_node_is_killed(cluster):
+def test_a_consumer_fails_over_when_its_node_is_killed(cluster):
     table = Table(cluster)
-    wait_for("earlier watches to end", lambda: not any(map(cluster.open_watches, cluster.nodes)))
-    with table.follow(node=3) as (consumer, _):
-        (serving,) = filter(cluster.open_watches, cluster.nodes)
+    eventually(lambda: not any(map(open_watches, cluster.nodes)))
+    with table.follow(on=cluster.nodes[2]) as (consumer, _):
+        (serving,) = filter(open_watches, cluster.nodes)
         table.insert(range(50))
-        cluster.kill(serving)
+        serving.kill()
         table.insert(range(50, 100))
-        assert_equal(set(map(kind_of, consumer.until_mirrors(table))), {"insert"})
+        assert set(map(kind_of, consumer.until_mirrors(table))) == {"insert"}
         consumer.process.terminate()
         code, message = consumer.end()
         assert code == 0 and message.startswith("resuming after: "), (code, message)
 
 
-def a_node_stops_promptly_with_open_and_unread_streams(cluster):
+def test_a_node_stops_promptly_with_open_and_unread_streams(cluster):
     table, large = Table(cluster), Table(cluster, "k int PRIMARY KEY, v text")
-    with Client(cluster.address(3)) as reading, Client(cluster.address(3)) as stalled:
+    with Client(cluster.nodes[2].address) as reading, Client(cluster.nodes[2].address) as stalled:
         idle, unread = reading.watch(f"SELECT * FROM {table.name}"), stalled.watch(f"SELECT * FROM {large.name}")
         send, unread_many = stalled.watch_many()
         send(start_request(1, f"SELECT * FROM {large.name}"))
@@ -666,142 +528,71 @@ def a_node_stops_promptly_with_open_and_unread_streams(cluster):
         table.insert([1])
         await_row(idle, [1, 1])
         began = time.monotonic()
-        cluster.stop(3)
+        cluster.nodes[2].stop()
         seconds = time.monotonic() - began
         assert seconds < 10, f"the node took {seconds:.1f} s to stop"
         with contextlib.suppress(grpc.RpcError):
             list(idle)
-        assert_equal(idle.code(), grpc.StatusCode.UNAVAILABLE)
+        assert idle.code() == grpc.StatusCode.UNAVAILABLE
 
 
-def a_cursor_survives_a_restart_with_another_shard_count(cluster):
+def test_a_cursor_survives_a_restart_with_another_shard_count(cluster):
     table = Table(cluster)
     cursor = table.cursor()
     table.insert(range(50))
-    for number in 1, 2:
-        cluster.kill(number)
-    cluster.flags = ("--shards", "3")
-    cluster.restart()
+    cluster.nodes[0].kill()
+    cluster.nodes[1].kill()
+    cluster.nodes[2].stop()
+    for node in cluster.nodes:
+        node.configure(shards=3)
+    cluster.start()
     table.insert(range(50, 100))
-    events = table.once("--cursor", cursor, node=2)
-    assert_equal(set(map(kind_of, events)), {"insert"})
-    assert_equal(keys_of(events), set(range(100)))
+    events = table.once("--cursor", cursor, on=cluster.nodes[1])
+    assert set(map(kind_of, events)) == {"insert"}
+    assert keys_of(events) == set(range(100))
 
 
-class SeparateNode(Cluster):
-    def address(self, number=1):
-        return super().address(10 + number)
-
-
-def a_consumer_fails_over_to_a_node_that_joined_later(cluster):
-    with SeparateNode(new_path(cluster), cluster.prefix, 1, "--shards", "1") as nodes:
-        nodes.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
-        table = Table(nodes)
-        with table.follow() as (consumer, _):
-            nodes.start(2)
-            nodes.start(3)
-            nodes.tool("status", "--wait-up", "3", "--timeout", "120")
-            nodes.cql(f"ALTER KEYSPACE k WITH {REPLICATION}")
-            nodes.tool("status", "--wait-up", "3", "--timeout", "120")
-            time.sleep(3)  # The consumer asks for the topology after a response, at most this often.
-            for key in 1, 2:
-                table.insert([key])
-                consumer.until_mirrors(table)
-            nodes.kill(1)
-            table.insert([3])
+def test_a_consumer_fails_over_to_a_node_that_joined_later(separate):
+    (first,) = separate.start(1)
+    separate.create_keyspace("k", 1)
+    table = Table(separate)
+    with table.follow() as (consumer, _):
+        separate.start(2)
+        separate.cql("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}")
+        separate.wait_up()
+        time.sleep(3)  # The consumer asks for the topology after a response, at most this often.
+        for key in 1, 2:
+            table.insert([key])
             consumer.until_mirrors(table)
+        first.kill()
+        table.insert([3])
+        consumer.until_mirrors(table)
 
 
-def select_is_needed_and_revoke_ends_an_idle_stream(cluster):
-    password = "password-of-the-watch-tests"
-    reader = {"THOLOS_USER": "reader", "THOLOS_PASSWORD": password}
-    with (mock.patch.dict(os.environ, THOLOS_USER="tholos", THOLOS_PASSWORD=password),
-          SeparateNode(new_path(cluster), cluster.prefix, 1, "--shards", "1", "--set", "authenticator=password",
-                       "--set", "authorizer=roles", env={"THOLOS_SUPERUSER_PASSWORD": password}) as node):
-        node.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
-                 f"CREATE TABLE k.t ({SIMPLE}) WITH cdc = true;"
-                 f"CREATE ROLE reader WITH PASSWORD = '{password}' AND LOGIN = true; GRANT MODIFY ON k.t TO reader")
-        assert_has(node.tool("watch", "k.t", "--once", env=reader, fails=True), "SELECT permission")
-        with Client(node.address()) as anonymous:
-            assert_equal(anonymous.watch("SELECT * FROM k.t").code(), grpc.StatusCode.PERMISSION_DENIED)
-        node.cql("GRANT SELECT ON k.t TO reader")
-        with following(node, "k.t", env=reader) as (consumer, cursor):
-            node.cql("REVOKE SELECT ON k.t FROM reader")
-            code, message = consumer.end()
-            assert code > 0 and "SELECT permission" in message, (code, message)
-        assert_has(node.tool("watch", "k.t", "--once", "--cursor", cursor, env=reader, fails=True), "SELECT permission")
+def test_select_is_needed_and_revoke_ends_an_idle_stream(separate):
+    reader = {"THOLOS_USER": "reader"}
+    (node,) = separate.start(1, authorizer="roles", **PASSWORDS)
+    separate.create_keyspace("k", 1)
+    separate.cql(f"CREATE TABLE k.t ({SIMPLE}) WITH cdc = true;"
+                 f"CREATE ROLE reader WITH PASSWORD = '{PASSWORD}' AND LOGIN = true; GRANT MODIFY ON k.t TO reader")
+    assert "SELECT permission" in separate.tool("watch", "k.t", "--once", env=reader, code=1)
+    with Client(node.address) as anonymous:
+        assert anonymous.watch("SELECT * FROM k.t").code() == grpc.StatusCode.PERMISSION_DENIED
+    separate.cql("GRANT SELECT ON k.t TO reader")
+    with following(separate, "k.t", env=reader) as (consumer, cursor):
+        separate.cql("REVOKE SELECT ON k.t FROM reader")
+        code, message = consumer.end()
+        assert code > 0 and "SELECT permission" in message
+    assert "SELECT permission" in separate.tool("watch", "k.t", "--once", "--cursor", cursor, env=reader, code=1)
 
 
-def a_watch_ends_when_its_role_is_dropped_or_loses_login(cluster):
-    password = "password-of-the-watch-tests"
-    # Without an authorizer, no loss of a permission can end the watch instead.
-    with (mock.patch.dict(os.environ, THOLOS_USER="tholos", THOLOS_PASSWORD=password),
-          SeparateNode(new_path(cluster), cluster.prefix, 1, "--shards", "1", "--set", "authenticator=password",
-                       "--set", "authorizer=allow_all", env={"THOLOS_SUPERUSER_PASSWORD": password}) as node):
-        node.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
-                 f"CREATE TABLE k.t ({SIMPLE}) WITH cdc = true;"
-                 + "".join(f"CREATE ROLE {role} WITH PASSWORD = '{password}' AND LOGIN = true;" for role in ("dropped", "locked")))
-        with (following(node, "k.t", env={"THOLOS_USER": "dropped"}) as (dropped, _),
-              following(node, "k.t", env={"THOLOS_USER": "locked"}) as (locked, _)):
-            node.cql("DROP ROLE dropped; ALTER ROLE locked WITH LOGIN = false")
-            for code, message in dropped.end(), locked.end():
-                assert code == 1 and "PERMISSION_DENIED" in message, (code, message)
-
-
-CHECKS = [
-    envelopes_of_rows_statics_and_deletions,
-    envelopes_of_collections_text_batches_and_lightweight_transactions,
-    envelopes_of_counters,
-    envelopes_have_timestamps_and_expiry,
-    a_mirror_equals_select,
-    a_snapshot_comes_once_and_the_cursor_resumes_after_it,
-    where_and_columns_select,
-    parts_are_disjoint_and_complete,
-    damaged_and_foreign_cursors_are_refused,
-    an_expired_cursor_is_refused,
-    only_a_table_with_cdc_has_a_log_and_switching_it_off_is_no_silent_gap,
-    the_log_stays_within_its_size,
-    truncate_and_restore_give_a_reset,
-    an_import_gives_a_reset,
-    the_cursor_is_stored_before_a_reset_is_printed,
-    debezium_has_row_events_with_keys_and_base64,
-    debezium_refuses_or_skips_what_it_cannot_express,
-    debezium_refuses_a_later_reset_of_a_part,
-    a_large_row_arrives_as_its_key,
-    an_output_file_is_cut_back_after_a_kill_and_rotates,
-    an_output_file_that_does_not_fit_its_cursor_is_refused,
-    watch_many_starts_cancels_and_fails_each_watch_alone,
-    select_is_needed_and_revoke_ends_an_idle_stream,
-    a_watch_ends_when_its_role_is_dropped_or_loses_login,
-    a_consumer_fails_over_when_its_node_is_killed,
-    a_consumer_fails_over_to_a_node_that_joined_later,
-    a_node_stops_promptly_with_open_and_unread_streams,
-    a_cursor_survives_a_restart_with_another_shard_count,
-]
-
-
-def with_all_nodes(check):
-    @functools.wraps(check)
-    def run(cluster):
-        if len(cluster.nodes) < cluster.size:
-            cluster.start_stopped()
-        try:
-            check(cluster)
-        except (grpc.RpcError, KeyError, StopIteration, ValueError) as error:
-            raise AssertionError("an unexpected response") from error
-        finally:
-            cluster.assert_no_crash()
-    return run
-
-
-def main():
-    chosen = [check for check in CHECKS if any(word in check.__name__ for word in sys.argv[1:] or [""])]
-    if not chosen:
-        sys.exit(__doc__)
-    with new_cluster(3, "--shards", "2") as cluster:
-        cluster.cql(f"CREATE KEYSPACE k WITH {REPLICATION}")
-        run_checks(list(map(with_all_nodes, chosen)), cluster)
-
-
-if __name__ == "__main__":
-    main()
+def test_a_watch_ends_when_its_role_is_dropped_or_loses_login(separate):
+    separate.start(1, authorizer="allow_all", **PASSWORDS)  # So no loss of a permission can end the watch instead.
+    separate.create_keyspace("k", 1)
+    separate.cql(f"CREATE TABLE k.t ({SIMPLE}) WITH cdc = true;"
+                 + "".join(f"CREATE ROLE {role} WITH PASSWORD = '{PASSWORD}' AND LOGIN = true;" for role in ("dropped", "locked")))
+    with (following(separate, "k.t", env={"THOLOS_USER": "dropped"}) as (dropped, _),
+          following(separate, "k.t", env={"THOLOS_USER": "locked"}) as (locked, _)):
+        separate.cql("DROP ROLE dropped; ALTER ROLE locked WITH LOGIN = false")
+        for code, message in dropped.end(), locked.end():
+            assert code == 1 and "PERMISSION_DENIED" in message
