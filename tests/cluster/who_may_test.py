@@ -1,24 +1,19 @@
-#!/usr/bin/env python3
-"""Runs every command and console request as each kind of role, against a table of who may. The last line counts the checks.
+"""Runs every command and console request as each kind of role, against a table of who may.
 
-A command of `tholos` or `nodetool` without a row fails. THOLOS_BIN names the directory of the programs (build/bin).
+A command of `tholos` or `nodetool` without a row fails.
 """
 import base64
-import contextlib
-import http.client
 import json
 import re
 import shlex
 import shutil
 import string
 import subprocess
-import sys
 import tarfile
 import time
 
-sys.dont_write_bytecode = True
-
-from health_cluster import BIN, HTTP_PORT, PASSWORDS, ROOT, HealthCluster, eventually, get, run  # noqa: E402
+import pytest
+from harness import PASSWORDS, ROOT, Cluster, eventually
 
 GRANTS = {"nobody": [], "reader": ["SELECT ON KEYSPACE k"], "writer": ["MODIFY ON KEYSPACE k"], "monitor": ["tholos_monitor"],
           "on:call": ["tholos_operator"]}
@@ -43,10 +38,12 @@ COMMANDS = [
     (OPERATORS, """settings set hints_window=2h; settings reset hints_window; running cancel --role root; upgrade hold;
         upgrade finalize; backup create; backup schedule --location $LOCATION --every 2d; backup cancel; snapshot k.t one;
         snapshot k.t two --cluster; repair k; repair pause; repair resume; repair confirm-disks; repair limit 10; repair scrub k.t;
-        flush; compact k.t; encryption rewrite ? key; plan join; plan replace 127.0.0.9 ? node; plan replication k replication_factor=2;
-        decommission ? last; remove 127.0.0.9 ? node; rebuild ? replica; weight $THOLOS_HOST 1; balance; move --tokens 1 ? token; cancel ? change"""),
+        flush; compact k.t; encryption rewrite ? key; plan join; plan replace $ABSENT ? node; plan replication k replication_factor=2;
+        decommission ? last; remove $ABSENT ? node; rebuild ? replica; weight $THOLOS_HOST 1; balance;
+        move --tokens 1 ? token; cancel ? change"""),
     (SUPERUSERS, """backup create --location $LOCATION-mine; backup schedule --location $LOCATION-mine; backup restore k.t --as k.copy;
-        undrop k.gone; purge k.t; purges; encryption save-keys saved.key ? socket; encryption allow-plain-nodes; metadata take-over --voters-are-lost ? voters; backup schedule --off;
+        undrop k.gone; purge k.t; purges; encryption save-keys saved.key ? socket; encryption allow-plain-nodes;
+        metadata take-over --voters-are-lost ? voters; backup schedule --off;
         bench --rows 10 --seconds 1 --replication-factor 1 write; logins open --everyone-can-do-everything"""),
 ]
 NODETOOL = [
@@ -92,9 +89,9 @@ def check_as_each(cluster, who, words, failure):
     """Those who may not come first, so that a refusal is of a command that could have run. A superuser runs only its own."""
     problems = []
     for role in sorted(set(ROLES) - who) + sorted(who - SUPERUSERS or who):
-        env = {**cluster.env, "THOLOS_USER": role, "THOLOS_PASSWORD": "secret"}
-        ran = subprocess.run([BIN / "tholos", *(string.Template(word).substitute(env) for word in words)], text=True, env=env, check=False,
-                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, cwd=cluster.directory, timeout=120)
+        env = {**cluster.tool_env(), "THOLOS_USER": role, "THOLOS_PASSWORD": "secret"}
+        ran = cluster.run(*(string.Template(word).substitute(env) for word in words), env=env, cwd=cluster.directory, timeout=120,
+                          capture_output=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         refused = ran.returncode != 0 and bool(REFUSAL.search(ran.stdout))
         ended_well = ran.returncode == 0 or (failure and failure in ran.stdout) or (words[0] == "doctor" and ran.returncode in (1, 3))
         if refused == (role in who) or (role in who and not ended_well):
@@ -107,14 +104,10 @@ def check_as_each(cluster, who, words, failure):
 def console(cluster, role, path, query=None):
     login = base64.b64encode(f"{role}:secret".encode()).decode()
     headers = {"Content-Type": "application/json", "Host": "localhost", **({"Authorization": f"Basic {login}"} if role else {})}
-    with contextlib.closing(http.client.HTTPConnection(cluster.addresses[0], HTTP_PORT, timeout=60)) as connection:
-        connection.request("POST" if query else "GET", path, query and json.dumps({"query": query}), headers)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
+    return cluster.nodes[0].http(path, "POST" if query else "GET", query and json.dumps({"query": query}), headers)
 
 
-def the_cluster_has_roles_and_private_rows(cluster):
-    cluster.start(superuser_password=PASSWORDS["superuser_password"])
+def add_roles_and_private_rows(cluster):
     eventually(lambda: cluster.run("tasks", "--wait"), lambda ran: ran.returncode == 0)
     cluster.create_table()
     cluster.cql("ALTER TABLE k.t WITH cdc = true")
@@ -131,16 +124,25 @@ def the_cluster_has_roles_and_private_rows(cluster):
     cluster.tool("backup", "schedule", "--location", cluster.location)
     # Whatever records statements, keys or errors gets some.
     cluster.tool("settings", "set", "slow_request=1ms")
-    cluster.nodetool("settraceprobability", 1)
+    cluster.tool("nodetool", "settraceprobability", 1)
     cluster.cql(300 * "INSERT INTO k.t (k, v) VALUES ('private key', 'private value'); SELECT * FROM k.t WHERE k = 'private key';")
     cluster.cql(f"INSERT INTO k.large (k, v) VALUES ('private future', 'x') USING TIMESTAMP {int(time.time() + 3000) * 10**6}")
     assert cluster.run("cql", "-e", "INSERT INTO k.gone (k) VALUES ('private')").returncode != 0
     assert cluster.run("cql", "-e", "SELECT * FROM k.t WHERE v = 'private' AND k > 1").returncode != 0
     cluster.tool("flush")
-    cluster.env["HOST_ID"] = re.search(r"[-0-9a-f]{36}", cluster.nodetool("info"))[0]
 
 
-def every_command_has_a_row(cluster):
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster(rack="a", balance_after=0, memory="512MiB", **PASSWORDS) as cluster:
+        cluster.start(1)
+        add_roles_and_private_rows(cluster)
+        cluster.env |= {"HOST_ID": re.search(r"[-0-9a-f]{36}", cluster.tool("nodetool", "info"))[0], "LOCATION": cluster.location,
+                        "ABSENT": cluster.network.new_address()}
+        yield cluster
+
+
+def test_every_command_has_a_row(cluster):
     rows = [words for _, words, _ in rows_of(COMMANDS)] + [name.split() for name in OFFLINE.split(",")]
     commands = commands_below(cluster, [])
     assert len(commands) > 60
@@ -149,7 +151,7 @@ def every_command_has_a_row(cluster):
     assert listed == {words[0] for _, words, _ in rows_of(NODETOOL)}
 
 
-def the_console_shows_each_role_its_part(cluster):
+def test_the_console_shows_each_role_its_part(cluster):
     names = json.loads(console(cluster, "root", "/console/query", "SELECT table_name FROM system_virtual_schema.tables "
                                "WHERE keyspace_name = 'system_views'")[1])["rows"]
     who_of = {name: who for who, views in VIEWS for name in views.split()}
@@ -167,31 +169,24 @@ def the_console_shows_each_role_its_part(cluster):
     assert console(cluster, None, "/console/query", "SELECT key FROM system.local")[0] == 401
 
 
-def metrics_name_roles_only_to_monitors(cluster):
-    status, text = get(cluster.nodes[0], "/metrics")
+def test_metrics_name_roles_only_to_monitors(cluster):
+    status, text = cluster.nodes[0].http("/metrics")
     assert status == 200 and 'role="(roles)"' in text and not re.search('role="(tholos|root|reader)"', text), text
     assert {role for role in [None, *ROLES] if 'role="tholos"' in console(cluster, role, "/console/metrics")[1]} == MONITORS
 
 
-def each_command_runs_for_those_who_may(cluster):
-    problems = [problem for row in rows_of(COMMANDS) for problem in check_as_each(cluster, *row)]
-    assert not problems, "\n".join(problems)
+@pytest.mark.story
+class TestCommands:
+    def test_each_command_runs_for_those_who_may(self, cluster):
+        problems = [problem for row in rows_of(COMMANDS) for problem in check_as_each(cluster, *row)]
+        assert not problems, "\n".join(problems)
 
+    def test_a_bundle_has_nothing_private(self, cluster):
+        with tarfile.open(cluster.directory / "monitor.tar.gz") as bundle:
+            files = {member.name: bundle.extractfile(member).read().decode() for member in bundle if member.isfile()}
+        assert files and not [name for name, text in files.items() if PRIVATE.search(text)]
 
-def a_bundle_has_nothing_private(cluster):
-    with tarfile.open(cluster.directory / "monitor.tar.gz") as bundle:
-        files = {member.name: bundle.extractfile(member).read().decode() for member in bundle if member.isfile()}
-    assert files and not [name for name, text in files.items() if PRIVATE.search(text)]
-
-
-def each_command_of_nodetool_runs_for_those_who_may(cluster):
-    problems = [problem for who, words, failure in rows_of(NODETOOL)
-                for problem in check_as_each(cluster, who, ["nodetool", *words], failure)]
-    assert not problems, "\n".join(problems)
-
-
-if __name__ == "__main__":
-    run([the_cluster_has_roles_and_private_rows, every_command_has_a_row, the_console_shows_each_role_its_part,
-         metrics_name_roles_only_to_monitors, each_command_runs_for_those_who_may, a_bundle_has_nothing_private,
-         each_command_of_nodetool_runs_for_those_who_may],
-        HealthCluster(5, "a", authenticator="password", superuser_password=PASSWORDS["superuser_password"]))
+    def test_each_command_of_nodetool_runs_for_those_who_may(self, cluster):
+        problems = [problem for who, words, failure in rows_of(NODETOOL)
+                    for problem in check_as_each(cluster, who, ["nodetool", *words], failure)]
+        assert not problems, "\n".join(problems)
