@@ -1,25 +1,20 @@
 """Checks of the virtual tables, of the commands that read them, and of the bundle."""
 from concurrent.futures import ThreadPoolExecutor
 
-from cassandra.auth import PlainTextAuthProvider
+import pytest
 from cassandra.query import BatchStatement
-
-from findings import read_bundle
-from nodes import PASSWORD, PASSWORDS, eventually
+from doctor.operated_cluster import read_bundle, rows_of
+from harness import PASSWORDS, eventually
 
 INSERT = "INSERT INTO k.t (k, v) VALUES (?, ?)"
 SELECT = "SELECT v FROM k.t WHERE k = ?"
 VIEWS_BY_TABLE = ("statements", "slow_queries", "hot_partitions", "large_partitions", "table_status")
 
 
-def rows_of(session, view):
-    return list(session.execute(f"SELECT * FROM system_views.{view}"))
-
-
-def statements_are_counted_without_values(cluster):
+def test_statements_are_counted_without_values(cluster):
     cluster.start(2)
     cluster.create_table()
-    for session in (cluster.connect(0), cluster.connect(1)):
+    for session in map(cluster.session, cluster.nodes):
         insert, select = session.prepare(INSERT), session.prepare(SELECT)
         for i in range(20):
             session.execute(insert, (f"secret{i}", "secret"))
@@ -40,20 +35,21 @@ def statements_are_counted_without_values(cluster):
     assert SELECT in listing and "1 of 4 statements" in listing, listing
 
 
-def metrics_history_counts_requests(cluster):
+@pytest.mark.long
+def test_metrics_history_counts_requests(cluster):
     cluster.start(1)
     cluster.create_table()
     cluster.cql(10 * "INSERT INTO k.t (k) VALUES ('a');")
-    session = cluster.connect()
+    session = cluster.session()
     eventually(lambda: rows_of(session, "metrics_history"), lambda rows: round(5 * sum(row.writes_per_second for row in rows)) == 10)
 
 
-def toppartitions_ranks_keys(cluster):
+def test_toppartitions_ranks_keys(cluster):
     cluster.start(1)
     cluster.create_table()
-    session = cluster.connect()
+    session = cluster.session()
     with ThreadPoolExecutor() as pool:
-        top = pool.submit(cluster.tool, "nodetool", "-h", cluster.addresses[0], "toppartitions", "-k", 1, "k", "t", 1000)
+        top = pool.submit(cluster.tool, "nodetool", "toppartitions", "-k", 1, "k", "t", 1000)
         while not top.done():
             for key in 9 * ["often"] + ["seldom"]:
                 session.execute("SELECT v FROM k.t WHERE k = %s", (key,))
@@ -61,7 +57,7 @@ def toppartitions_ranks_keys(cluster):
     reads, writes = top.result().split("Frequency of writes")
     assert "'often'" in reads and "'seldom'" not in reads and "'written'" in writes, top.result()
     for words in (("k", "absent", 1), ("k", "t", 0), ("k", "t", 60_001)):
-        assert cluster.run("nodetool", "-h", cluster.addresses[0], "toppartitions", *words).returncode != 0
+        assert cluster.run("nodetool", "toppartitions", *words).returncode != 0
 
 
 def fill_views(cluster):
@@ -72,7 +68,7 @@ def fill_views(cluster):
     cluster.create_table(columns=columns)
     cluster.cql(f"CREATE TABLE k.hidden ({columns}); CREATE ROLE reader WITH LOGIN = true AND PASSWORD = 'secret';"
                 "GRANT SELECT ON k.t TO reader")
-    session = cluster.connect(auth_provider=PlainTextAuthProvider("tholos", PASSWORD))
+    session = cluster.session()
     for table in ("t", "hidden"):
         session.execute(f"UPDATE k.{table} SET v = '{50 * 'secret'}' WHERE k = 'secret' AND c IN {tuple(range(10_000))}")
         session.execute(session.prepare(f"SELECT * FROM k.{table} WHERE k = ?"), ("secret",))
@@ -82,7 +78,7 @@ def fill_views(cluster):
     return session
 
 
-def slow_queries_and_the_bundle_have_no_values(cluster):
+def test_slow_queries_and_the_bundle_have_no_values(cluster):
     slow = rows_of(fill_views(cluster), "slow_queries")
     assert "UPDATE k.t SET v = ? WHERE k = ? AND c IN (?)" in [row.query for row in slow], slow
     assert all(row.duration_ms >= 1 for row in slow), slow
@@ -93,18 +89,18 @@ def slow_queries_and_the_bundle_have_no_values(cluster):
     assert cluster.run("doctor", "--bundle", cluster.directory / "bundle.tar.gz").returncode == 4
 
 
-def a_role_sees_only_its_tables(cluster):
+def test_a_role_sees_only_its_tables(cluster):
     superuser = fill_views(cluster)
     deletes = [f"DELETE FROM k.{table} WHERE k = 'a'" for table in ("t", "hidden")]
     superuser.execute(f"BEGIN BATCH {'; '.join(deletes)}; APPLY BATCH")
     superuser.execute(BatchStatement().add(deletes[0]).add(deletes[1]))
-    reader = cluster.connect(auth_provider=PlainTextAuthProvider("reader", "secret"))
+    reader = cluster.session(role="reader", password="secret")
     for view in VIEWS_BY_TABLE:
         rows = rows_of(reader, view)
         assert {row.table_name for row in rows} == {"t"} and "hidden" not in str(rows), rows
 
     def seen():
-        return {(f["check"], f["severity"]) for f in cluster.findings(THOLOS_USER="reader", THOLOS_PASSWORD="secret")}
+        return {(f["check"], f["severity"]) for f in cluster.findings(env={"THOLOS_USER": "reader", "THOLOS_PASSWORD": "secret"})}
     assert seen() == {("not_checked", "critical")}
     cluster.cql("GRANT SELECT ON system_views.findings TO reader")
     assert ("replication", "notice") not in eventually(seen, lambda checks: ("not_checked", "warning") in checks)

@@ -2,16 +2,16 @@
 import json
 import os
 
-from application import error_of, statement
-from findings import read_bundle
-from nodes import eventually
-from views import rows_of
+import pytest
+from doctor.application import error_of, statement
+from doctor.operated_cluster import read_bundle, rows_of
+from harness import eventually
 
 
-def failing_and_rejected_requests(cluster):
+def test_failing_and_rejected_requests(cluster):
     cluster.start(1)
     cluster.create_table(columns="k int PRIMARY KEY")
-    session = cluster.connect()
+    session = cluster.session()
     valid, invalid = "INSERT INTO k.t (k) VALUES (1)", "INSERT INTO k.t (k) VALUES ('secret')"
 
     def counts():
@@ -41,7 +41,8 @@ def failing_and_rejected_requests(cluster):
     assert "requires 2 replicas" not in str(files)
 
 
-def background_errors(cluster):
+@pytest.mark.long
+def test_background_errors(cluster):
     (node,) = cluster.start(1, shards=1, memtable_memory="16MiB", request_timeout="1s")
     cluster.create_table()
     cluster.cql("INSERT INTO k.t (k) VALUES ('a')")
@@ -50,7 +51,7 @@ def background_errors(cluster):
     (directory,) = node.data.glob("tables/k.t-*")
     directory.rename(cluster.directory / "unmounted")
     directory.touch()
-    session = cluster.connect()
+    session = cluster.session()
     insert = session.prepare("INSERT INTO k.t (k, v) VALUES (?, ?)")
 
     def after_more_writes():
@@ -64,7 +65,8 @@ def background_errors(cluster):
     assert job["state"] == "failing" and directory.name in job["last_error"], job
 
 
-def levels_unavailable_and_node_isolated(cluster):
+@pytest.mark.long
+def test_levels_unavailable_and_node_isolated(cluster):
     first, second, third, remote = [cluster.add(datacenter=name, rack="r", shards=1) for name in ("east", "east", "east", "west")]
     cluster.start()
     for keyspace, west in (("k", 1), ("only_east", 0)):
@@ -81,7 +83,7 @@ def levels_unavailable_and_node_isolated(cluster):
     failing, working = cluster.reported("levels_unavailable", "critical", "k")["evidence"].split("; ")
     assert failing.endswith("at QUORUM, LOCAL_QUORUM in east") and "LOCAL_QUORUM in west" in working, (failing, working)
     read = statement("SELECT * FROM k.t", "LOCAL_QUORUM")
-    assert error_of(cluster.connect(0), read) and not error_of(cluster.connect(3), read)
+    assert error_of(cluster.session(first), read) and not error_of(cluster.session(remote), read)
 
     remote.kill()
     findings = eventually(cluster.findings, lambda findings: "only 1 of 4" in findings[0]["evidence"])
@@ -91,23 +93,23 @@ def levels_unavailable_and_node_isolated(cluster):
     cluster.gone("levels_unavailable")
 
 
-def switched_off_and_tracing(cluster):
+def test_switched_off_and_tracing(cluster):
     cluster.start(1)
     cluster.create_table()
     with cluster.application.unharmed():
         cluster.tool("repair", "pause")
         for words in ("disablehandoff", "pausehandoff", "disableautocompaction k", "disablebinary"):
-            cluster.nodetool(*words.split())
+            cluster.tool("nodetool", *words.split())
         for subject in ("repair", "hinted handoff", "delivery of hints", "automatic compaction in k", "native protocol port"):
             cluster.paste(cluster.reported("switched_off", "notice", subject)["commands"])
         cluster.gone("switched_off")
-    cluster.nodetool("settraceprobability", 1)
+    cluster.tool("nodetool", "settraceprobability", 1)
     cluster.fix(cluster.reported("tracing", "notice"))
     cluster.tool("settings", "set", "slow_request=1m")
     cluster.fix(cluster.reported("runtime_setting", "notice", "slow_request"), uncomment=True)
 
 
-def tombstone_reads(cluster):
+def test_tombstone_reads(cluster):
     cluster.start(1)
     cluster.create_table(columns="k int, c int, PRIMARY KEY (k, c)")
     cluster.cql(f"DELETE FROM k.t WHERE k = 0 AND c IN {tuple(range(1500))}; INSERT INTO k.t (k, c) VALUES (0, 1500)")

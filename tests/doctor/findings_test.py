@@ -1,24 +1,42 @@
 """Each check causes a condition, sees the doctor report it, runs the printed commands, and sees the finding gone.
 
 The application's requests run before and after the commands. `uncomment` marks where a check runs a harmful command on purpose.
+The long tests need libfaketime and `unshare -rnm`.
 """
+import functools
 import os
 import re
 import resource
 import shutil
-import signal
 import ssl
 import subprocess
-from unittest import TestCase
+import sys
 
-from application import Harm, error_of, statement
-from nodes import BIN, PASSWORD, PASSWORDS, ROOT, eventually
+import pytest
+from doctor.application import Harm, error_of, statement
+from doctor.operated_cluster import read_bundle
+from harness import BIN, PASSWORD, PASSWORDS, ROOT, eventually
 
-OTHER_NAMES = ("db.example.com", "127.0.232.254")
+OTHER_NAMES = ("db.example.com", "192.0.2.254")
 
 
-def the_quickstart_gets_no_warning(cluster):
-    cluster.start(3, seeds=f"[{', '.join(cluster.addresses[:3])}]", shards=0)
+def in_namespaces(test):
+    """Runs the test in another pytest, which is root of a network and of mounts of its own."""
+    @functools.wraps(test)
+    def run(cluster):
+        if "THOLOS_UNSHARED" in os.environ:
+            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+            test(cluster)
+        else:
+            subprocess.run(["unshare", "-rnm", sys.executable, "-m", "pytest", "-c", ROOT / "tests/pytest.ini", "-q",
+                            f"{__file__}::{test.__name__}"], env=os.environ | {"THOLOS_UNSHARED": "1"}, check=True)
+    return run
+
+
+def test_the_quickstart_gets_no_warning(cluster):
+    for node in [cluster.add(shards=0) for _ in range(3)]:
+        node.configure(seeds=cluster.addresses)
+    cluster.start()
     cluster.tool("cql", "-f", ROOT / "deploy/debian-packages.cql")
     cluster.cql("INSERT INTO debian.packages (section, name, version) VALUES ('a', 'b', 'c'); SELECT count(*) FROM debian.packages")
     alarms = {finding["check"] for finding in cluster.findings("--request-timeout", 60) if finding["severity"] != "notice"}
@@ -26,7 +44,8 @@ def the_quickstart_gets_no_warning(cluster):
     assert alarms or "The cluster is healthy" in cluster.tool("doctor")
 
 
-def node_down_and_metadata_majority(cluster):
+@pytest.mark.long
+def test_node_down_and_metadata_majority(cluster):
     _, second, third = cluster.start(3)
     cluster.create_table(3)
     third.kill()
@@ -36,31 +55,34 @@ def node_down_and_metadata_majority(cluster):
     cluster.fix(cluster.reported("metadata_majority", "critical"))
 
 
-def not_checked_without_a_node(cluster):
+def test_not_checked_without_a_node(cluster):
+    cluster.add()
     assert [(f["check"], f["severity"]) for f in cluster.findings("--request-timeout", 1)] == [("not_checked", "critical")]
     assert cluster.run("doctor", "--no-such-option").returncode == 2
 
 
-def not_checked_for_a_silent_node(cluster):
+@pytest.mark.long
+def test_not_checked_for_a_silent_node(cluster):
     _, silent = cluster.start(2)
-    silent.process.send_signal(signal.SIGSTOP)
-    os.waitpid(silent.process.pid, os.WUNTRACED)
+    silent.pause()
     (finding,) = [f for f in cluster.findings("--request-timeout", 8) if silent.address in f["subject"]]
     assert finding["check"] in ("not_checked", "node_down") and finding["severity"] != "notice", finding
     ran = cluster.run("statements")
     assert ran.returncode != 0 and silent.address in ran.stderr, ran
-    silent.process.send_signal(signal.SIGCONT)
+    silent.resume()
     cluster.gone(finding["check"])
 
 
-def not_checked_without_statistics(cluster):
-    cluster.start(1, statement_statistics="false")
+@pytest.mark.long
+def test_not_checked_without_statistics(cluster):
+    cluster.start(1, statement_statistics=False)
     cluster.create_table()
     assert cluster.run("statements").returncode != 0
     cluster.fix(cluster.reported("not_checked", "notice"), uncomment=True)
 
 
-def mixed_versions(cluster):
+@pytest.mark.long
+def test_mixed_versions(cluster):
     release = re.search(rb"\d+\.\d+\.\d+\S*", subprocess.check_output([BIN / "tholosd", "--version"]))[0]
     cluster.add()
     old = cluster.add()
@@ -72,7 +94,8 @@ def mixed_versions(cluster):
     cluster.fix(cluster.reported("mixed_versions", subject=old.address), uncomment=True)
 
 
-def clock_skew(cluster):
+@pytest.mark.long
+def test_clock_skew(cluster):
     *_, wrong = [cluster.add() for _ in range(3)]
     wrong.fake_clock(0)
     cluster.start()
@@ -83,7 +106,8 @@ def clock_skew(cluster):
     cluster.fix(cluster.reported("clock_skew", "critical", wrong.address))
 
 
-def ring_change_waits(cluster):
+@pytest.mark.long
+def test_ring_change_waits(cluster):
     *_, dead = cluster.start(4)
     cluster.create_table(2)
     cluster.load("k, v", (f"{i},v" for i in range(100)))
@@ -94,7 +118,8 @@ def ring_change_waits(cluster):
     cluster.fix(finding, uncomment=True)
 
 
-def replication(cluster):
+@pytest.mark.long
+def test_replication(cluster):
     cluster.start(1)
     cluster.create_table(1)
     cluster.apply(cluster.reported("replication", "notice")["commands"])
@@ -103,14 +128,16 @@ def replication(cluster):
     cluster.fix(cluster.reported("replication"), uncomment=True)
 
 
-def replication_with_too_few_nodes(cluster):
+@pytest.mark.long
+def test_replication_with_too_few_nodes(cluster):
     cluster.start(1)
     cluster.create_table(3)
     cluster.apply(cluster.reported("replication", "critical")["commands"])
     cluster.fix(cluster.reported("replication"))
 
 
-def rack_replication(cluster):
+@pytest.mark.long
+def test_rack_replication(cluster):
     for rack in "aab":
         cluster.add(rack=rack)
     cluster.start()
@@ -119,7 +146,8 @@ def rack_replication(cluster):
     cluster.fix(cluster.reported("rack_replication"), uncomment=True)
 
 
-def repair_overdue(cluster):
+@pytest.mark.long
+def test_repair_overdue(cluster):
     cluster.start(2, repair_interval="10s")
     cluster.tool("repair", "pause")
     cluster.create_table(2)
@@ -129,7 +157,7 @@ def repair_overdue(cluster):
 def flush_rows(cluster, node):
     """Returns the largest file of the table."""
     cluster.load("k, v", (f"{i},{os.urandom(500).hex()}" for i in range(1000)))
-    cluster.tool("--host", node.address, "flush", "k.t")
+    cluster.tool("flush", "k.t", on=node)
     return max(node.data.rglob("*.sst"), key=lambda path: path.stat().st_size)
 
 
@@ -137,27 +165,30 @@ def damage(cluster, node, sstable):
     with open(sstable, "r+b") as file:
         file.seek(sstable.stat().st_size // 2)
         file.write(bytes(64))
-    cluster.run("--host", node.address, "repair", "scrub", "k.t")
+    cluster.run("repair", "scrub", "k.t", on=node)
 
 
-def node_restoring(cluster):
+@pytest.mark.long
+def test_node_restoring(cluster):
     *_, node = cluster.start(3)
     cluster.create_table(3)
     damage(cluster, node, flush_rows(cluster, node))
     cluster.fix(cluster.reported("node_restoring", subject=node.address))
 
 
-def rows_lost(cluster):
+@pytest.mark.long
+def test_rows_lost(cluster):
     (node,) = cluster.start(1)
     cluster.create_table()
     sstable = flush_rows(cluster, node)
     cluster.fix(cluster.reported("no_backup", "notice"))
     damage(cluster, node, sstable)
     cluster.fix(cluster.reported("rows_lost", "critical", "k.t"), uncomment=True)
-    assert cluster.connect().execute("SELECT count(*) FROM k.t").one()[0] == 1000
+    assert cluster.session().execute("SELECT count(*) FROM k.t").one()[0] == 1000
 
 
-def unreadable_sstable(cluster):
+@pytest.mark.long
+def test_unreadable_sstable(cluster):
     (node,) = cluster.start(1)
     cluster.create_table()
     sstable = flush_rows(cluster, node)
@@ -173,7 +204,8 @@ def unreadable_sstable(cluster):
     cluster.fix(finding)
 
 
-def commitlog_failed(cluster):
+@pytest.mark.long
+def test_commitlog_failed(cluster):
     (node,) = cluster.start(1)
     cluster.create_table()
     insert = "INSERT INTO k.t (k) VALUES ('a')"
@@ -187,7 +219,8 @@ def commitlog_failed(cluster):
     cluster.cql(insert)
 
 
-def disk_unconfirmed(cluster):
+@pytest.mark.long
+def test_disk_unconfirmed(cluster):
     nodes = cluster.start(3, shards=1, memory="256MiB")
     cluster.create_table(3)
     insert = "INSERT INTO k.t (k) VALUES ('{}') IF NOT EXISTS"
@@ -209,14 +242,15 @@ def disk_unconfirmed(cluster):
     eventually(cluster.findings, lambda findings: not {"disk_unconfirmed", "not_checked"} & {f["check"] for f in findings})
 
 
-def no_backup(cluster):
+def test_no_backup(cluster):
     cluster.start(1)
     cluster.gone("no_backup")
     cluster.create_table()
     cluster.fix(cluster.reported("no_backup", "notice"))
 
 
-def old_backup(cluster):
+@pytest.mark.long
+def test_old_backup(cluster):
     node = cluster.add()
     node.fake_clock(-3 * 86400)
     cluster.start()
@@ -229,7 +263,8 @@ def old_backup(cluster):
     cluster.fix(cluster.reported("old_backup"))
 
 
-def backup_window(cluster):
+@pytest.mark.long
+def test_backup_window(cluster):
     cluster.start(1)
     cluster.create_table()
     cluster.tool("backup", "schedule", "--location", cluster.location, "--ship-logs", "1s")
@@ -242,7 +277,9 @@ def backup_window(cluster):
     cluster.fix(finding)
 
 
-def disk_space(cluster):
+@pytest.mark.long
+@in_namespaces
+def test_disk_space(cluster):
     node = cluster.add(shards=1, auto_snapshot_ttl=0)
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=400m", "tmpfs", node.data], check=True)
     cluster.callback(subprocess.run, ["umount", "--lazy", node.data], check=True)
@@ -263,14 +300,16 @@ def disk_space(cluster):
 def issue_certificate(cluster, days):
     if not cluster.authority.exists():
         cluster.tool("certificates", "authority", cluster.authority)
-    directory = cluster.directory / cluster.addresses[0] / "certificates"
+    directory = cluster.nodes[0].directory / "certificates"
     cluster.tool("certificates", "node", cluster.authority, cluster.addresses[0], *OTHER_NAMES, "--days", days, "--out", directory)
     cluster.env["THOLOS_CA"] = cluster.authority / "ca.crt"
     return directory
 
 
-def certificate_expiry(cluster):
-    cluster.start(1, certificates=issue_certificate(cluster, 20))
+def test_certificate_expiry(cluster):
+    node = cluster.add()
+    node.configure(certificates=issue_certificate(cluster, 20))
+    cluster.start()
     cluster.create_table()
     cluster.application.driver_options.update(ssl_context=ssl.create_default_context(cafile=cluster.env["THOLOS_CA"]),
                                               ssl_options={"server_hostname": OTHER_NAMES[0]})
@@ -281,8 +320,10 @@ def certificate_expiry(cluster):
     assert all(name in shown for name in (cluster.addresses[0], *OTHER_NAMES)), shown
 
 
-def commands_connect_as_the_doctor_did(cluster):
-    (node,) = cluster.start(1, certificates=issue_certificate(cluster, 365), **PASSWORDS)
+def test_commands_connect_as_the_doctor_did(cluster):
+    node = cluster.add(**PASSWORDS)
+    node.configure(certificates=issue_certificate(cluster, 365))
+    cluster.start()
     cluster.gone("switched_off")
     password_file = cluster.directory / "the operator's password"
     password_file.touch(0o600)
@@ -290,33 +331,36 @@ def commands_connect_as_the_doctor_did(cluster):
     login = ("--host", node.address, "--user", "tholos", "--password-file", password_file, "--ca", cluster.env["THOLOS_CA"])
     cluster.tool("repair", "pause")
     assert PASSWORD not in str(cluster.reported("switched_off", "notice"))
-    cluster.env = {"THOLOS_HOST": cluster.addresses[1]}  # No node runs there.
-    for options in (login, ("--host", node.data / "tholos.sock")):
+    cluster.env, nowhere = {}, cluster.network.new_address()
+    for options in (login, ("--host", node.socket)):
         for words in ("repair pause", "nodetool settraceprobability 0.1"):
-            cluster.tool(*options, *words.split())
-        commands = [command for f in cluster.findings(*options) if f["check"] in ("switched_off", "tracing") for command in f["commands"]]
+            cluster.tool(*options, *words.split(), on=nowhere)
+        commands = [command for f in cluster.findings(*options, on=nowhere) if f["check"] in ("switched_off", "tracing")
+                    for command in f["commands"]]
         assert len(commands) == 2 and PASSWORD not in str(commands), commands
-        cluster.paste(commands)
-        assert not {"switched_off", "tracing", "not_checked"} & {f["check"] for f in cluster.findings(*options)}
+        cluster.paste(commands, on=nowhere)
+        assert not {"switched_off", "tracing", "not_checked"} & {f["check"] for f in cluster.findings(*options, on=nowhere)}
 
 
-def open_ports(cluster):
-    cluster.addresses[0] = cluster.env["THOLOS_HOST"] = "192.0.2.1"
+@pytest.mark.long
+@in_namespaces
+def test_open_ports(cluster):
     subprocess.run(["ip", "address", "add", "192.0.2.1/32", "dev", "lo"], check=True)
-    cluster.add(open_network="true").env = {"THOLOS_SUPERUSER_PASSWORD": PASSWORD}
+    node = cluster.add(open_network=True, seeds="192.0.2.1")
+    node.address, node.env = "192.0.2.1", {"THOLOS_SUPERUSER_PASSWORD": PASSWORD}
     cluster.start()
     cluster.create_table()
     cluster.reported("no_backup", "warning")
     cluster.reported("replication", "warning")
     finding = cluster.reported("open_ports", "critical")
     issue_certificate(cluster, 365)
-    cluster.env.update(THOLOS_USER="tholos", THOLOS_PASSWORD=PASSWORD)
-    cluster.application.driver_options["connect_timeout"] = 10
-    with TestCase().assertRaises(Harm):  # The application has neither TLS nor a login.
+    cluster.env.update({"THOLOS_USER": "tholos", "THOLOS_PASSWORD": PASSWORD})
+    cluster.application.driver_options.update(connect_timeout=10, auth_provider=None)
+    with pytest.raises(Harm):  # The application has neither TLS nor a login.
         cluster.fix(finding, uncomment=True)
 
 
-def anonymous_role(cluster):
+def test_anonymous_role(cluster):
     cluster.start(1, **PASSWORDS)
     cluster.gone("anonymous_role")
     cluster.cql("CREATE ROLE anonymous WITH LOGIN = true")
@@ -324,13 +368,14 @@ def anonymous_role(cluster):
     cluster.fix(cluster.reported("anonymous_role"), uncomment=True)  # The application has a login.
 
 
-def tombstones(cluster):
+@pytest.mark.long
+def test_tombstones(cluster):
     (node,) = cluster.start(1)
     cluster.create_table(columns="k int, c int, v int, PRIMARY KEY (k, c)")
     cluster.cql(";".join(f"DELETE FROM k.t WHERE k = {k} AND c IN {tuple(range(1000))}" for k in range(10)))
     cluster.tool("flush", "k.t")
     cluster.gone("tombstones")
-    session = cluster.connect()
+    session = cluster.session()
     for k in range(10, 120):
         session.execute(f"DELETE FROM k.t WHERE k = {k} AND c IN {tuple(range(1000))}")
     cluster.tool("flush", "k.t")
@@ -343,10 +388,11 @@ def tombstones(cluster):
     cluster.gone("tombstones")
 
 
-def large_partition(cluster):
+@pytest.mark.long
+def test_large_partition(cluster):
     cluster.start(1)
     cluster.create_table(columns="k text, c int, v blob, PRIMARY KEY (k, c)")
-    session = cluster.connect()
+    session = cluster.session()
     insert = session.prepare("INSERT INTO k.t (k, c, v) VALUES (?, ?, ?)")
     session.execute(insert, ("small", 0, b""))
     for c in range(240):
@@ -359,20 +405,8 @@ def large_partition(cluster):
     assert [row.k for row in session.execute("SELECT k FROM k.t")] == ["small"]
 
 
-def read_bundle(cluster):
-    """Returns the text of each file, and checks that none has the word that marks the tests' passwords and values."""
-    path = cluster.directory / "bundle.tar.gz"
-    ran = cluster.run("doctor", "--bundle", path)
-    assert "wrote" in ran.stderr, ran
-    subprocess.run(["tar", "-xzf", path, "-C", cluster.directory], check=True)
-    root = cluster.directory / "tholos-doctor"
-    files = {str(file.relative_to(root)): file.read_text() for file in root.rglob("*") if file.is_file()}
-    for name, text in files.items():
-        assert "secret" not in text and b"secret".hex() not in text.lower(), f"{name}: {text}"
-    return files
-
-
-def hot_partition(cluster):
+@pytest.mark.long
+def test_hot_partition(cluster):
     cluster.start(1)
     bench = ("bench", "read", "--rows", 1, "--replication-factor", 1, "--protocol", "cql", "--rate", 20_000, "--seconds", 1)
 
@@ -383,7 +417,7 @@ def hot_partition(cluster):
     assert (harmless["severity"], harmless["commands"]) == ("notice", []), harmless
     # The doctor advises a limit only while other requests suffer.
     cluster.create_table()
-    session = cluster.connect()
+    session = cluster.session()
     cluster.tool("settings", "set", "partition_writes_per_second=1")
     for _ in range(2000):
         error_of(session, statement("INSERT INTO k.t (k) VALUES ('refused')"))
@@ -393,7 +427,7 @@ def hot_partition(cluster):
     assert "hot_partition" not in [finding["check"] for finding in cluster.findings()]
 
 
-def scanning_statement(cluster):
+def test_scanning_statement(cluster):
     cluster.start(1)
     cluster.create_table(columns='k int PRIMARY KEY, "Value" text')
     cluster.load('k, "Value"', (f"{i},secret{i}" for i in range(1500)))
@@ -408,7 +442,7 @@ def scanning_statement(cluster):
     eventually(lambda: cluster.run("cql", "-e", scan.replace(" ALLOW FILTERING", "")), lambda ran: ran.returncode == 0)
 
 
-def no_index_for_an_unselective_filter(cluster):
+def test_no_index_for_an_unselective_filter(cluster):
     cluster.start(1)
     cluster.create_table()
     cluster.load("k, v", (f"{i},{i % 20}" for i in range(1500)))
@@ -419,11 +453,12 @@ def no_index_for_an_unselective_filter(cluster):
         assert not finding["commands"], finding
 
 
-def the_application_notices_harm(cluster):
+@pytest.mark.long
+def test_the_application_notices_harm(cluster):
     cluster.start(1)
     cluster.create_table()
     cluster.application.requests.append("SELECT k FROM k.t WHERE v = 'absent' ALLOW FILTERING")
-    with TestCase().assertRaisesRegex(Harm, "slower"), cluster.application.unharmed():
+    with pytest.raises(Harm, match="slower"), cluster.application.unharmed():
         cluster.load("k, v", (f"{i},v" for i in range(300_000)))
-    with TestCase().assertRaisesRegex(Harm, "newly fail"):
+    with pytest.raises(Harm, match="newly fail"):
         cluster.apply(["tholos settings set partition_writes_per_second=1"])

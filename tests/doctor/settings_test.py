@@ -1,16 +1,13 @@
 """Checks of `tholos settings`, and of the nodetool commands that map to it."""
-import os
 import re
-import signal
 import time
 
+import pytest
 from cassandra.policies import FallthroughRetryPolicy
 from cassandra.protocol import OptionsMessage
-
-from application import error_of, statement
-from nodes import PASSWORDS, eventually
-from scripts import report
-from views import rows_of
+from doctor.application import error_of, statement
+from doctor.operated_cluster import report, rows_of
+from harness import PASSWORDS, eventually
 
 
 def shown(cluster):
@@ -18,7 +15,7 @@ def shown(cluster):
     return {setting["name"]: (setting["value"], setting["source"]) for setting in node["settings"]}
 
 
-def settings_show_their_source_until_a_restart(cluster):
+def test_settings_show_their_source_until_a_restart(cluster):
     (node,) = cluster.start(1, slow_request="2s")
     at_start = shown(cluster)
     assert [at_start[name] for name in ("slow_request", "listen", "log_level")] == [
@@ -33,7 +30,7 @@ def settings_show_their_source_until_a_restart(cluster):
     assert shown(cluster) == at_start | {name: (value, "runtime") for name, value in values.items()}
     cluster.tool("settings", "reset", *values)
     assert shown(cluster) == at_start
-    log = eventually((node.directory / "log").read_text, lambda text: "slow_request to 2s" in text)
+    log = eventually(node.log, lambda text: "slow_request to 2s" in text)
     assert "slow_request to 3s" not in log, "log_level=error had no effect"
 
     cluster.tool("settings", "set", *assignments)
@@ -46,14 +43,14 @@ def settings_show_their_source_until_a_restart(cluster):
 def connect_to_both_shards(cluster):
     sessions = {}
     while len(sessions) < 2:
-        session = cluster.connect()
+        session = cluster.session()
         (pool,) = session.get_pools()
         (shard,) = pool.get_connections()[0].wait_for_response(OptionsMessage()).options["SCYLLA_SHARD"]
         sessions[shard] = session
     return list(sessions.values())
 
 
-def limits_reach_prepared_statements_on_all_shards(cluster):
+def test_limits_reach_prepared_statements_on_all_shards(cluster):
     cluster.start(1, slow_request="1h")
     cluster.create_table(columns="k int, c int, v set<int>, PRIMARY KEY (k, c)")
     cluster.cql(f"DELETE FROM k.t WHERE k = 0 AND c IN {tuple(range(300))};"
@@ -99,13 +96,13 @@ def limits_reach_prepared_statements_on_all_shards(cluster):
     assert len(rows_of(sessions[0], "slow_queries")) == len(sessions)
 
 
-def settings_need_a_superuser_and_are_audited(cluster):
+def test_settings_need_a_superuser_and_are_audited(cluster):
     (node,) = cluster.start(1, audit_log="audit.log", **PASSWORDS)
     cluster.gone("not_checked")
     cluster.cql("CREATE ROLE writer WITH LOGIN = true AND PASSWORD = 'secret'; GRANT ALL ON ALL KEYSPACES TO writer")
     at_start = shown(cluster)
     for words in ("settings", "settings set slow_request=7s", "settings reset slow_request"):
-        refused = report(cluster, *words.split(), code=1, THOLOS_USER="writer", THOLOS_PASSWORD="secret")
+        refused = report(cluster, *words.split(), code=1, env={"THOLOS_USER": "writer", "THOLOS_PASSWORD": "secret"})
         assert "PERMISSION_DENIED" in refused["error"], refused
     report(cluster, "settings", "set", "superuser_password=secret", code=1)
     assert shown(cluster) == at_start and "secret" not in str(at_start)
@@ -116,7 +113,7 @@ def settings_need_a_superuser_and_are_audited(cluster):
         assert any(all(word in line for word in words) for line in audit.splitlines()), audit
 
 
-def nodetool_changes_settings(cluster):
+def test_nodetool_changes_settings(cluster):
     cluster.start(1)
     for words, name, value, query, printed in (
             ("disablehandoff", "hinted_handoff", "false", "statushandoff", "Hinted handoff is not running"),
@@ -127,22 +124,22 @@ def nodetool_changes_settings(cluster):
             ("sethintedhandoffthrottlekb 0", "hints_rate", "32MiB", None, None),
             ("setmaxhintwindow 120000", "hints_window", "2m", "getmaxhintwindow", "Current max hint window: 120000 ms"),
             ("settimeout read 20000", "request_timeout", "20s", "gettimeout write", "Current timeout for type write: 20000 ms")):
-        cluster.nodetool(*words.split())
+        cluster.tool("nodetool", *words.split())
         assert shown(cluster)[name][0] == value, words
-        assert not query or cluster.nodetool(*query.split()).strip() == printed, query
+        assert not query or cluster.tool("nodetool", *query.split()).strip() == printed, query
     before = shown(cluster)
     for words in ("settimeout read", "settimeout cascontention 1000", "settimeout read 0", "setmaxhintwindow 1h", "gettimeout"):
-        assert cluster.run("nodetool", "-h", cluster.addresses[0], *words.split()).returncode in (1, 2), words
+        assert cluster.run("nodetool", *words.split()).returncode in (1, 2), words
     assert shown(cluster) == before
 
 
-def timeout_and_hints_change_while_a_node_is_away(cluster):
+@pytest.mark.long
+def test_timeout_and_hints_change_while_a_node_is_away(cluster):
     *_, away = cluster.start(3)
     cluster.create_table(3)
-    session = cluster.connect()
+    session = cluster.session()
     assert len(report(cluster, "settings", "set", "request_timeout=200ms", "--cluster")["nodes"]) == 3
-    away.process.send_signal(signal.SIGSTOP)
-    os.waitpid(away.process.pid, os.WUNTRACED)
+    away.pause()
     began = time.monotonic()
     error = error_of(session, statement("SELECT * FROM k.t WHERE k = 'a'", "ALL"))
     assert "timed out" in str(error) and time.monotonic() - began < 2, error
@@ -169,19 +166,18 @@ def timeout_and_hints_change_while_a_node_is_away(cluster):
     eventually(lambda: hints("delivered"), lambda count: count >= 20)
 
 
-def turning_passwords_on_generates_one(cluster):
+def test_turning_passwords_on_generates_one(cluster):
     node, peer, _ = [cluster.add(shards=1) for _ in range(3)]
     cluster.start()
     cluster.cql("CREATE ROLE web WITH PASSWORD = 'of-web' AND LOGIN = true")
     passwords = set()
     for role in ("admin", "root"):
-        node.process.terminate()
-        node.process.wait()
+        node.stop()
         node.start("--set", "authenticator=password", "--set", "authorizer=roles", "--set", f"superuser={role}")
-        eventually((node.directory / "log").read_text, lambda text, role=role: f'"{role}", whose password is in' in text)
+        eventually(node.log, lambda text, role=role: f'"{role}", whose password is in' in text)
         cluster.wait_up()
         password = (node.data / "superuser-password").read_text().strip()
         assert password not in passwords
         passwords.add(password)
-        assert role in cluster.cql("LIST ROLES", THOLOS_USER=role, THOLOS_PASSWORD=password)
-        cluster.tool("--host", peer.address, "cql", "-e", f"DROP ROLE {role}")
+        assert role in cluster.cql("LIST ROLES", env={"THOLOS_USER": role, "THOLOS_PASSWORD": password})
+        cluster.tool("cql", "-e", f"DROP ROLE {role}", on=peer)

@@ -1,30 +1,20 @@
-#!/usr/bin/env python3
 """A burst of large values through every kind of request keeps a node within the container that its `memory` is meant for.
 
 Each burst is in the node's sockets before it reads any of it, and follows small requests of the same statement, so
-that the node expects small answers. A request may be refused as overloaded or time out, but some must succeed. The
-arguments select bursts by name. The last line counts the checks.
+that the node expects small answers. A request may be refused as overloaded or time out, but some must succeed.
 """
-
 import contextlib
 import os
-import re
-import signal
 import socket
 import struct
-import subprocess
-import sys
-import tempfile
 import threading
-import time
 from pathlib import Path
 
 import grpc
-from cassandra.cluster import Cluster
+import pytest
 from cassandra.query import ConsistencyLevel as Level
+from harness import Cluster
 
-BIN = Path(os.environ.get("THOLOS_BIN", Path(__file__).resolve().parents[2] / "build/bin"))
-HOSTS = ["127.9.6.1", "127.9.6.2"]
 MEMORY_MIB = 256
 CONTAINER_MIB = MEMORY_MIB * 4 // 3  # A container of this size gets that `memory` by default.
 KEYS = 100
@@ -54,28 +44,33 @@ BURSTS = [
 ]
 
 
-def tool(host, *words):
-    subprocess.run([BIN / "tholos", "--host", host, *words], check=True, stdout=subprocess.DEVNULL)
+def connect(cluster, version=4):
+    return cluster.connect(profile={"request_timeout": 60}, schema_metadata_enabled=False, protocol_version=version, compression=False)
 
 
-def connect(version=4):
-    session = Cluster(HOSTS[:1], schema_metadata_enabled=False, protocol_version=version, compression=False).connect()
-    session.default_timeout = 60
-    return session
+def start(cluster):
+    cluster.start(2, memory=f"{MEMORY_MIB}MiB", balance_after=0)
+    return connect(cluster)
 
 
-def peak_mib(node):
-    return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{node.pid}/status").read_text())[1]) // 1024
+@contextlib.contextmanager
+def within_the_container(nodes):
+    for node in nodes:
+        Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")  # This resets the peak.
+    yield
+    peaks = [int(node.memory_mib("VmHWM")) for node in nodes]
+    print(f"peaks: {peaks} MiB")
+    assert max(peaks) <= CONTAINER_MIB
 
 
 def evict_from_page_cache(nodes):
     for node in nodes:
-        for path in Path(node.args[2]).glob("tables/k.t-*/*.sst"):
+        for path in node.data.glob("tables/k.t-*/*.sst"):
             with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def fill(session):
+def fill(cluster, session):
     session.execute("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}")
     session.set_keyspace("k")
     session.execute("CREATE TABLE t (p int, c int, n int, tag int, v blob, l list<int>, s int STATIC, PRIMARY KEY (p, c))")
@@ -85,8 +80,8 @@ def fill(session):
     insert.consistency_level = Level.ALL
     for p in range(KEYS):
         session.execute(insert, (p, p, VALUE))
-    for host in HOSTS:
-        tool(host, "flush")
+    for node in cluster.nodes:
+        cluster.tool("flush", on=node)
 
 
 def frame(stream, opcode, body):
@@ -106,8 +101,8 @@ def succeeds(answers):
 
 
 def pause(node):
-    node.send_signal(signal.SIGSTOP)
-    threading.Timer(2, node.send_signal, [signal.SIGCONT]).start()
+    node.pause()
+    threading.Timer(2, node.resume).start()
 
 
 def burst(nodes, session, text, level, keys=None, pauses_peer=False):
@@ -124,8 +119,9 @@ def burst(nodes, session, text, level, keys=None, pauses_peer=False):
                      + b"".join(sized(">I", each) for each in values))
 
     keys = keys or [p for key in range(KEYS // 4 if ":v" in text else KEYS) for p in (key, 0)]
-    with socket.create_connection((HOSTS[0], 9042), timeout=60) as connection, connection.makefile("rb") as answers:
-        for request in [frame(0, 1, struct.pack(">H", 1) + sized(">H", b"CQL_VERSION") + sized(">H", b"3.0.0"))] + [execute(0, -5, b"")] * 60:
+    with socket.create_connection((nodes[0].address, 9042), timeout=60) as connection, connection.makefile("rb") as answers:
+        startup = frame(0, 1, struct.pack(">H", 1) + sized(">H", b"CQL_VERSION") + sized(">H", b"3.0.0"))
+        for request in [startup] + [execute(0, -5, b"")] * 60:
             connection.sendall(request)
             succeeds(answers)
 
@@ -135,11 +131,11 @@ def burst(nodes, session, text, level, keys=None, pauses_peer=False):
 
         if pauses_peer:
             pause(nodes[1])
-        nodes[0].send_signal(signal.SIGSTOP)
+        nodes[0].pause()
         sender = threading.Thread(target=send, daemon=True)
         sender.start()
         sender.join(0.1)
-        nodes[0].send_signal(signal.SIGCONT)
+        nodes[0].resume()
         return sum(succeeds(answers) for _ in keys)
 
 
@@ -148,7 +144,7 @@ def grpc_burst(nodes, text, count):
     query = text.encode()
     assert 1 << 7 <= len(query) < 1 << 14
     request = bytes([0x0A, len(query) & 0x7F | 0x80, len(query) >> 7]) + query  # ExecuteRequest.query
-    with grpc.insecure_channel(f"{HOSTS[0]}:9043") as channel:
+    with grpc.insecure_channel(f"{nodes[0].address}:9043") as channel:
         execute = channel.unary_unary("/tholos.v1.Tholos/Execute")
         execute(request, timeout=60)
         pause(nodes[1])
@@ -163,8 +159,8 @@ def paused_replica(nodes, session, way):
     session.execute("CREATE TABLE single.t (p int PRIMARY KEY, tag int, v blob)")
     session.cluster.refresh_keyspace_metadata("single")
     owners = {p: session.cluster.metadata.get_replicas("single", struct.pack(">i", p))[0].address for p in range(2000)}
-    near = [p for p, owner in owners.items() if owner == HOSTS[0]][:300]  # These do not fit into one batch of reads.
-    keys = [*near, max(p for p, owner in owners.items() if owner == HOSTS[1])]
+    near = [p for p, owner in owners.items() if owner == nodes[0].address][:300]  # These do not fit into one batch of reads.
+    keys = [*near, max(p for p, owner in owners.items() if owner == nodes[1].address)]
     text = f"SELECT v FROM single.t WHERE p IN (:p, {', '.join(map(str, keys[1:]))})"
     values = [VALUE]
     if way == "a view":
@@ -180,65 +176,40 @@ def paused_replica(nodes, session, way):
     return burst(nodes, session, text, Level.ONE, keys=near[:1] * 6 * KEYS, pauses_peer=True)
 
 
-def largest_value(version):
-    session = connect(version)
-    for key, size, condition in ((1000 + version, (16 << 20) - 1024, ""), (2000 + version, 8 << 20, " IF NOT EXISTS")):
-        value = os.urandom(size)
-        insert = session.prepare("INSERT INTO k.w (p, v) VALUES (?, ?)" + condition)
-        insert.consistency_level = Level.QUORUM
-        session.execute(insert, (key, value))
-        assert session.execute(f"SELECT v FROM k.w WHERE p = {key}").one().v == value
-    session.execute("TRUNCATE k.w")  # Compacting such rows takes memory outside the budgets of requests.
-    session.cluster.shutdown()
-    return 1
+class TestFilledNodes:
+    @pytest.fixture(scope="class")
+    @staticmethod
+    def filled():
+        with Cluster() as cluster:
+            session = start(cluster)
+            fill(cluster, session)
+            yield cluster, session
 
-
-@contextlib.contextmanager
-def new_cluster():
-    with tempfile.TemporaryDirectory() as directory:
-        nodes = [subprocess.Popen([BIN / "tholosd", "--data", f"{directory}/{host}", "--listen", host, "--seeds", HOSTS[0], "--shards", "2",
-                                   "--set", f"memory={MEMORY_MIB}MiB", "--set", "balance_after=0"],
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for host in HOSTS]
-        try:
-            for host in HOSTS:
-                tool(host, "status", "--wait-up", "2", "--timeout", "60")
-            session = connect()
-            yield nodes, session
+    @pytest.mark.parametrize("version", [4, 5])
+    def test_largest_value(self, filled, version):
+        """These exceed a shard's budget. They fit only while the memtables and caches are not full, so they come first."""
+        cluster, _ = filled
+        with within_the_container(cluster.nodes):
+            session = connect(cluster, version)
+            for key, size, condition in ((1000 + version, (16 << 20) - 1024, ""), (2000 + version, 8 << 20, " IF NOT EXISTS")):
+                value = os.urandom(size)
+                insert = session.prepare("INSERT INTO k.w (p, v) VALUES (?, ?)" + condition)
+                insert.consistency_level = Level.QUORUM
+                session.execute(insert, (key, value))
+                assert session.execute(f"SELECT v FROM k.w WHERE p = {key}").one().v == value
+            session.execute("TRUNCATE k.w")  # Compacting such rows takes memory outside the budgets of requests.
             session.cluster.shutdown()
-        finally:
-            for node in nodes:
-                node.kill()
-                node.wait()
+
+    @pytest.mark.parametrize(("text", "level"), [pytest.param(text, level, id=name) for name, text, level in BURSTS])
+    def test_burst(self, filled, text, level):
+        cluster, session = filled
+        with within_the_container(cluster.nodes):
+            assert burst(cluster.nodes, session, text, level) > 0
 
 
-def main():
-    results = []
-
-    def check(name, nodes, run, *arguments):
-        if sys.argv[1:] and name not in sys.argv[1:]:
-            return
-        for node in nodes:
-            Path(f"/proc/{node.pid}/clear_refs").write_text("5")  # This resets the peak.
-        began = time.monotonic()
-        succeeded = run(*arguments)
-        peaks = [peak_mib(node) for node in nodes]
-        results.append(succeeded > 0 and max(peaks) <= CONTAINER_MIB)
-        print(f"{'ok' if results[-1] else 'FAILED:'} {name}: {peaks} MiB, {succeeded} succeeded, {time.monotonic() - began:.1f} s", flush=True)
-
-    with new_cluster() as (nodes, session):
-        fill(session)
-        # These exceed a shard's budget. They fit only while the memtables and caches are not full.
-        for version in (4, 5):
-            check("largest value", nodes, largest_value, version)
-        for name, text, level in BURSTS:
-            check(name, nodes, burst, nodes, session, text, level)
-    # New nodes keep the earlier bursts from deciding how many of these statements start at once.
-    for way in ("a table", "a view", "gRPC"):
-        with new_cluster() as (nodes, session):
-            check(f"paused replica, through {way}", nodes, paused_replica, nodes, session, way)
-    print(f"{sum(results)} passed, {len(results) - sum(results)} failed")
-    return 0 if all(results) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("way", ["a table", "a view", "gRPC"])
+def test_paused_replica(cluster, way):
+    """New nodes keep the earlier bursts from deciding how many of these statements start at once."""
+    session = start(cluster)
+    with within_the_container(cluster.nodes):
+        assert paused_replica(cluster.nodes, session, way) > 0

@@ -1,16 +1,11 @@
 """Checks of what scripts rely on: `--json` and exit codes."""
 import json
 
-
-def report(cluster, *words, code=0, **env):
-    ran = cluster.run(*words, "--json", **env)
-    assert ran.returncode == code, ran
-    printed = json.loads(ran.stdout)
-    assert printed["ok"] == (code == 0) == ("error" not in printed), ran
-    return printed
+import pytest
+from doctor.operated_cluster import report
 
 
-def commands_print_json(cluster):
+def test_commands_print_json(cluster):
     (node,) = cluster.start(1)
     cluster.create_table()
     cluster.cql("INSERT INTO k.t (k) VALUES ('a')")
@@ -40,7 +35,8 @@ def commands_print_json(cluster):
     assert node.address in report(cluster, "--request-timeout", 1, "status", code=1)["error"]
 
 
-def ring_changes_print_json(cluster):
+@pytest.mark.long
+def test_ring_changes_print_json(cluster):
     first, leaving = cluster.start(2)
     cluster.create_table()
     assert report(cluster, "--host", leaving.address, "decommission", "--plan")["plan"]
@@ -50,8 +46,8 @@ def ring_changes_print_json(cluster):
     assert {entry["address"] for entry in report(cluster, "ring")["ring"]["entries"]} == {f"{first.address}:7000"}
 
 
-def wrong_usage_is_no_success(cluster):
-    host = cluster.addresses[0]
+def test_wrong_usage_is_no_success(cluster):
+    host = cluster.add().address
     for words, hint in ((f"-h {host} status", "--host"), (f"flush -h {host}", "--host"), (f"-h{host} status", "--host"),
                         ("metrics --json", "format"), ("settings set slow_request", "NAME=VALUE")):
         ran = cluster.run(*words.split())
