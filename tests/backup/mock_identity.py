@@ -4,7 +4,7 @@ import json
 import secrets
 from urllib.parse import parse_qsl
 
-from mock_s3 import MockServer, error
+from backup.mock_s3 import MockServer, error
 
 ROLE = "arn:aws:iam::111122223333:role/backups"
 AGENT_PATH = "/v1/credentials"

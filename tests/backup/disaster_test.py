@@ -1,11 +1,8 @@
-#!/usr/bin/env python3
 """Three nodes under load back up to SeaweedFS and are destroyed. Five nodes, and then one, restore the moment before a
-mistaken DELETE. A node and the S3 server are killed during a backup and during a restore. The last line counts.
+mistaken DELETE. A node and the S3 server are killed during a backup and during a restore.
 
-    tests/backup/disaster [MEGABYTES]      1000 MB of rows with 1,000 random bytes, on each of three replicas
-
-SeaweedFS comes from conda-forge, unless `weed` is installed. The times are printed beside those of curl for the same
-objects. A ratio above 2 is reported and does not fail the test.
+THOLOS_MEGABYTES (1000) of rows with 1,000 random bytes are on each of three replicas. SeaweedFS comes from conda-forge, unless `weed`
+is installed. With -s the times are printed beside those of curl for the same objects. A ratio above 2 does not fail the test.
 """
 import contextlib
 import datetime
@@ -14,29 +11,28 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.dont_write_bytecode = True
+import pytest
+from backup.mock_s3 import KEY_ID, SECRET
+from harness import ROOT, Cluster, Network, eventually, tool
+from harness.digest import digest
+from harness.s3 import use_s3
 
-from harness import BIN, KEY_ID, SECRET, Cluster, run_checks, tool, use_s3, wait_for  # noqa: E402
+pytestmark = [pytest.mark.long, pytest.mark.story]
 
-ROOT = Path(__file__).resolve().parents[2]
-ROWS = int(sys.argv[1] if len(sys.argv) > 1 else 1000) * 1000
-SERVER = "127.9.51.100"
-ENDPOINT = f"http://{SERVER}:8333"
+ROWS = int(os.environ.get("THOLOS_MEGABYTES", 1000)) * 1000
 AT = ("--location", "s3://bucket/shop")
 TABLES = ("tholos_bench.rows", "tholos_bench.orders")
-ONE_SHARD = ("--shards", "1")
 
 
 def curl(path, *flags):
     return subprocess.run(["curl", "-fsS", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}", "-H",
-                           "x-amz-content-sha256: UNSIGNED-PAYLOAD", *flags, f"{ENDPOINT}/{path}"],
+                           "x-amz-content-sha256: UNSIGNED-PAYLOAD", *flags, f"{os.environ['AWS_ENDPOINT_URL']}/{path}"],
                           capture_output=True, check=True).stdout
 
 
@@ -63,12 +59,12 @@ def report(what, seconds, plain, size):
 
 
 class SeaweedFs:
-    def __init__(self, directory):
+    def __init__(self, directory, address):
         self.program = shutil.which("weed") or ROOT / "build/seaweedfs/bin/weed"
         if not Path(self.program).exists():
             subprocess.run(["micromamba", "create", "-q", "-y", "-p", ROOT / "build/seaweedfs", "-c", "conda-forge", "seaweedfs"],
                            check=True)
-        self.directory, self.process = directory, None
+        self.directory, self.address, self.process = directory, address, None
         directory.mkdir()
         (directory / "s3.json").write_text(json.dumps({"identities": [{
             "name": "tholos", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}],
@@ -77,9 +73,9 @@ class SeaweedFs:
     def start(self):
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(
-                [self.program, "server", "-dir=.", f"-ip={SERVER}", "-master.telemetry=false", "-volume.max=100", "-s3",
+                [self.program, "server", "-dir=.", f"-ip={self.address}", "-master.telemetry=false", "-volume.max=100", "-s3",
                  "-s3.config=s3.json", "-s3.port.iceberg=0"], cwd=self.directory, stdout=log, stderr=log)
-        wait_for("the S3 server", self.answers)
+        eventually(self.answers)
 
     def answers(self):
         """It takes requests before it can store an object."""
@@ -119,16 +115,18 @@ class Writer(threading.Thread):
 class Story:
     def __init__(self, work, cleanup):
         self.work, self.cleanup = work, cleanup
-        self.s3 = SeaweedFs(work / "s3")
+        address = cleanup.enter_context(Network()).new_address()
+        cleanup.enter_context(use_s3(f"http://{address}:8333"))
+        self.s3 = SeaweedFs(work / "s3", address)
         cleanup.callback(self.s3.kill)
         self.s3.start()
         self.cluster = self.loaded = self.moment = self.digests = None
 
-    def new_cluster(self, size, prefix, *flags):
+    def new_cluster(self, size, **settings):
         if self.cluster:
-            self.cluster.__exit__()
-            shutil.rmtree(self.cluster.directory)
-        self.cluster = self.cleanup.enter_context(Cluster(self.work / prefix, prefix, size, *flags))
+            self.cluster.close()
+        self.cluster = self.cleanup.enter_context(Cluster(**settings))
+        self.cluster.start(size)
 
     def write(self, *flags):
         said = self.cluster.tool("bench", "--rows", str(10**12), "--value-bytes", "1000", "--in-flight", "64", *flags, "write")
@@ -144,41 +142,47 @@ class Story:
             return found and 10 * float(found[1]) * units.get(found[2], 1) > float(found[3]) * units.get(found[4], 1)
 
         job = self.cluster.begin(*words)
-        wait_for("progress", is_midway, 600)
-        self.cluster.kill(2)
+        eventually(is_midway, seconds=600)
+        self.cluster.nodes[1].kill()
         self.s3.kill()
         time.sleep(3)
         assert job.poll() is None, f"the job ended too early: {job.stdout.read()}"
         self.s3.start()
-        self.cluster.start(2)
+        self.cluster.nodes[1].start()
         said = job.communicate(timeout=1200)[0]
         assert job.returncode == 0, said
         self.cluster.wait_up()
 
     def compare(self):
         for table in TABLES:
-            assert self.cluster.digest(table) == self.digests[table], table
+            assert digest(self.cluster, table) == self.digests[table], table
 
 
-def load(story):
-    story.new_cluster(3, "127.9.51", *ONE_SHARD)
+@pytest.fixture(scope="module")
+def story():
+    with tempfile.TemporaryDirectory() as work, contextlib.ExitStack() as cleanup:
+        yield Story(Path(work), cleanup)
+
+
+def test_load(story):
+    story.new_cluster(3, shards=1)
     story.loaded = 0
     while story.loaded < ROWS:
         story.loaded += 2 * story.write("--seconds", "2", "--seed", str(story.loaded + 1))
     story.cluster.cql("CREATE TABLE tholos_bench.orders (id int PRIMARY KEY, note text)")
-    for number in (1, 2, 3):
+    for node in story.cluster.nodes:
         for words in (("flush",), ("compact", "tholos_bench.rows"), ("nodetool", "disableautocompaction")):
-            tool("--host", story.cluster.address(number), *words)
+            story.cluster.tool(*words, on=node)
 
 
-def backup_beside_a_plain_copy(story):
-    files = list(enumerate(story.cluster.directory.glob("*/tables/tholos_bench.rows-*/*.sst")))
+def test_backup_beside_a_plain_copy(story):
+    files = list(enumerate(story.cluster.directory.glob("*/data/tables/tholos_bench.rows-*/*.sst")))
     plain = timed(three_at_once, lambda file: curl(f"bucket/plain/{file[0]}", "-T", file[1]), files)
     seconds = timed(story.cluster.tool, "backup", "create", *AT)
     report("backup", seconds, plain, sum(objects("shop/data/").values()))
 
 
-def a_second_backup_sends_little(story):
+def test_a_second_backup_sends_little(story):
     before = sum(objects("shop/").values())
     story.write("--seconds", "5", "--rate", str(story.loaded // 500), "--seed", "999999999")
     story.cluster.tool("backup", "create", *AT)
@@ -187,32 +191,32 @@ def a_second_backup_sends_little(story):
     assert 0 < share <= 0.05
 
 
-def backup_under_load_with_kills_and_a_mistake(story):
+def test_backup_under_load_with_kills_and_a_mistake(story):
     cluster = story.cluster
     writer = Writer(cluster)
     story.kill_midway("backup", "create", "--full", *AT)
     cluster.tool("backup", "schedule", "--ship-logs", "1s", *AT)
-    wait_for("the scheduled backup", lambda: "Can be restored" in tool("backup", "list", *AT), 600)
+    eventually(lambda: "Can be restored" in tool("backup", "list", *AT), seconds=600)
     story.write("--seconds", "2", "--seed", "888888888")
     writer.stop()
-    story.digests = {table: cluster.digest(table, "ALL") for table in TABLES}
+    story.digests = {table: digest(cluster, table, "ALL") for table in TABLES}
     assert story.digests["tholos_bench.orders"][0] >= writer.written > 0
     print(f"  {story.digests['tholos_bench.rows'][0]} rows, and {writer.written} written during the backups")
     story.moment = datetime.datetime.now(datetime.UTC)
     cluster.cql(f"DELETE FROM tholos_bench.orders WHERE id IN ({', '.join(map(str, range(100)))})")
     shipped = (story.moment + datetime.timedelta(seconds=2)).strftime("%Y-%m-%dT%H:%M:%S")
-    wait_for("the logs", lambda: tool("backup", "list", *AT).split()[-1] > shipped)
-    story.new_cluster(5, "127.9.52", *ONE_SHARD)
+    eventually(lambda: tool("backup", "list", *AT).split()[-1] > shipped)
+    story.new_cluster(5, shards=1)
     assert "All checksums are right" in tool("backup", "verify", *AT)
 
 
-def restore_into_five_nodes_with_kills(story):
+def test_restore_into_five_nodes_with_kills(story):
     story.kill_midway("backup", "restore", "--all", "--at", story.moment.isoformat(), *AT)
     story.compare()
 
 
-def restore_into_one_node_beside_a_plain_copy(story):
-    story.new_cluster(1, "127.9.53")
+def test_restore_into_one_node_beside_a_plain_copy(story):
+    story.new_cluster(1, shards=None)
     keys = objects("plain/")
 
     def download():
@@ -227,7 +231,7 @@ def restore_into_one_node_beside_a_plain_copy(story):
     story.compare()
 
 
-def a_damaged_or_missing_object_is_named_and_nothing_is_half_restored(story):
+def test_a_damaged_or_missing_object_is_named_and_nothing_is_half_restored(story):
     ids = re.findall(r"^(\d{8}T\S+)", tool("backup", "list", *AT), re.MULTILINE)
     tool("backup", "prune", *ids[:-1], *AT)
     stored = objects("shop/data/")
@@ -238,27 +242,14 @@ def a_damaged_or_missing_object_is_named_and_nothing_is_half_restored(story):
         file.write(b"damaged!")
     for damage in (("-T", copy), ("-X", "DELETE")):
         curl(f"bucket/{key}", *damage)
-        assert key in tool("backup", "verify", *AT, fails=True)
-        assert key in story.cluster.tool("backup", "restore", "--all", "--replace", "--at", story.moment.isoformat(), *AT)
+        assert key in tool("backup", "verify", *AT, code=1)
+        assert key in story.cluster.tool("backup", "restore", "--all", "--replace", "--at", story.moment.isoformat(), *AT,
+                                         warnings=True)
         story.compare()
     # The other replicas have covered that hole. Now they lose their largest files too.
     lost = sorted(stored, key=stored.get)[-3:]
     for key in lost:
         curl(f"bucket/{key}", "-X", "DELETE")
-    said = story.cluster.tool("backup", "restore", "--all", "--replace", "--backup", ids[-1], *AT, fails=True)
+    said = story.cluster.tool("backup", "restore", "--all", "--replace", "--backup", ids[-1], *AT, code=1)
     assert any(key in said for key in lost), said
     story.compare()
-
-
-def main():
-    assert (BIN / "tholosd").exists(), f"{BIN} has no tholosd"
-    with tempfile.TemporaryDirectory() as work, contextlib.ExitStack() as cleanup:
-        use_s3(ENDPOINT)
-        run_checks([load, backup_beside_a_plain_copy, a_second_backup_sends_little, backup_under_load_with_kills_and_a_mistake,
-                    restore_into_five_nodes_with_kills, restore_into_one_node_beside_a_plain_copy,
-                    a_damaged_or_missing_object_is_named_and_nothing_is_half_restored],
-                   Story(Path(work), cleanup), stop_at_failure=True)
-
-
-if __name__ == "__main__":
-    main()
