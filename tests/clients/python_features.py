@@ -1,4 +1,4 @@
-"""The Python client's process models, bounds and conveniences. tests/clients/services runs it with pytest and the package's fixtures."""
+"""The Python client's process models, bounds and conveniences. services_test.py runs it with pytest and the package's fixtures."""
 import asyncio
 import base64
 import collections

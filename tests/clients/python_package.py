@@ -1,4 +1,4 @@
-"""What is particular to the Python package. tests/clients/run starts the nodes that the environment names."""
+"""What is particular to the Python package. scenarios_test.py starts the nodes that the environment names."""
 import asyncio
 import datetime as dt
 import functools

@@ -1,29 +1,25 @@
-#!/usr/bin/env python3
-"""Runs one set of scenarios with the C++, Python and Go clients at once, and then each package's own tests. The last line counts.
+"""One set of scenarios with the C++, Python and Go clients at once, and then each package's own tests.
 
-    tests/clients/run [--long] [WORD...]      with WORDs: only the checks whose names contain one
-
-With --long each fault hits each node, and Go's tests run under the race detector. THOLOS_BIN names the programs' directory.
-THOLOS_PYTHON names another interpreter for the Python client. Only --long requires Go.
+If a test with the mark long is selected, each fault hits each node, the loads are longer, and Go is required. Otherwise the Go client
+takes part only if go is installed. THOLOS_PYTHON names another interpreter for the Python client.
 """
 import contextlib
 import os
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from harness import BIN, HERE, PATIENCE_SECONDS, ROOT, Agent, Cluster, Name, address, go_program, run_checks, tool, wait_for
+import pytest
+from clients.agents import CHECKOUT, HERE, Agent, MovingCluster, Name, agent_commands, at_once, same
+from harness import ROOT, eventually, tool
+from harness.digest import digest
 
-LONG = "--long" in sys.argv
-PYTHON = os.environ.get("THOLOS_PYTHON", sys.executable)
-WITH_GO = LONG or shutil.which("go")
-SHIFT, LAST_ADDRESSES = 10, [21, 22, 23]
+pytestmark = pytest.mark.product
+
+PYTHON = "env", CHECKOUT, os.environ.get("THOLOS_PYTHON", sys.executable)
 LITERALS = {
     **{name: [-2**bits, 2**bits - 1, 0] for name, bits in (("tinyint", 7), ("smallint", 15), ("int", 31), ("bigint", 63))},
     "varint": [0, 127, 128, -128, -129, -10**40],
@@ -64,19 +60,10 @@ SCHEMA = """
     CREATE TABLE k.accounts (k int, side int, n int, PRIMARY KEY ((k, side)))"""
 
 
-def same(found, expected, who):
-    assert found == expected, f"{who.name}: {found} instead of {expected}"
-
-
-def at_once(function, items):
-    with ThreadPoolExecutor(len(items)) as pool:
-        list(pool.map(function, items))
-
-
 def await_coordinator(agent, host):
     """Waits until the client sends a request to the node at this address."""
     select = f"SELECT count(*) FROM system.local WHERE rpc_address = '{host}' ALLOW FILTERING"
-    wait_for(f"a request of {agent.name} to {host}", lambda: any(agent("execute", select) == ["1"] for _ in range(10)), PATIENCE_SECONDS)
+    eventually(lambda: any(agent("execute", select) == ["1"] for _ in range(10)))
 
 
 class Writer:
@@ -118,28 +105,23 @@ class Watcher:
         except (AssertionError, OSError) as failure:
             self.failure = failure
 
-    def wait_for(self, rows):
-        wait_for(f"the watch of {self.name}", lambda: self.failure or rows <= self.rows, PATIENCE_SECONDS)
+    def await_rows(self, rows):
+        eventually(lambda: self.failure or rows <= self.rows)
         assert not self.failure, self.failure
 
 
 class World:
     """The same clients live through all scenarios."""
 
-    def __init__(self, stack):
-        self.commands = {"C++": [BIN / "tests/client_agent"], **({"Go": [go_program("agent")]} if WITH_GO else {}),
-                         **{f"Python {style}": [PYTHON, HERE / "agent.py", style] for style in ("blocking", "asyncio")}}
-        self.work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        self.cluster = stack.enter_context(Cluster(self.work / "nodes", [1, 2, 3]))
-        self.cluster.cql(SCHEMA)
-        contact_points = address(1), address(LAST_ADDRESSES[0])
-        self.agents = self.connect(stack, *contact_points)
+    def __init__(self, cluster, commands, is_long):
+        self.cluster, self.is_long = cluster, is_long
+        cluster.cql(SCHEMA)
+        self.next_addresses, self.last_addresses = cluster.new_addresses(), cluster.new_addresses()
+        contact_points = cluster.addresses[0], self.last_addresses[0]
+        self.agents = cluster.agents(commands, *contact_points)
         # A test cannot wait until a client that only watches has learnt an address, so these also get that of the last node to move.
-        self.watchers = list(map(Watcher, self.connect(stack, *contact_points, address(3 + SHIFT))))
+        self.watchers = list(map(Watcher, cluster.agents(commands, *contact_points, self.next_addresses[-1])))
         self.writers = [Writer(agent, key) for key, agent in enumerate(self.agents)]
-
-    def connect(self, stack, *hosts):
-        return [stack.enter_context(Agent(name, *command, *hosts)) for name, command in self.commands.items()]
 
     def expect(self, rows, *words):
         at_once(lambda agent: same(agent(*words), rows, agent), self.agents)
@@ -147,7 +129,7 @@ class World:
     def await_watches(self):
         rows = {f"{writer.key},{number}" for writer in self.writers for number in range(writer.rounds)}
         for watcher in self.watchers:
-            watcher.wait_for(rows)
+            watcher.await_rows(rows)
 
     @contextlib.contextmanager
     def load(self):
@@ -159,12 +141,15 @@ class World:
                 writer.write_round()
 
         def progress():
-            goals = {writer: writer.rounds + (30 if LONG else 4) for writer in self.writers}
+            goals = {writer: writer.rounds + (30 if self.is_long else 4) for writer in self.writers}
             earliest = time.monotonic() + 0.1  # The Python client turns to the next node every 20 ms.
-            while time.monotonic() < earliest or any(writer.rounds < goal for writer, goal in goals.items()):
+
+            def is_done():
                 for future in futures:
                     assert not future.done(), future.result()
-                time.sleep(0.02)
+                return time.monotonic() >= earliest and all(writer.rounds >= goal for writer, goal in goals.items())
+
+            eventually(is_done)
 
         with ThreadPoolExecutor(len(self.writers)) as pool:
             futures = [pool.submit(write, writer) for writer in self.writers]
@@ -180,14 +165,24 @@ class World:
         at_once(Writer.verify, self.writers)
 
 
-@contextlib.contextmanager
-def lossy_node(cluster):
-    with Agent("the lossy node", PYTHON, HERE / "lossy.py", address(30), cluster.address()) as relay:
-        relay("ready?")
-        yield address(30)
+@pytest.fixture(scope="module")
+def is_long(request):
+    return any(item.get_closest_marker("long") for item in request.session.items if item.module is request.module)
 
 
-def every_type_both_ways(world):
+@pytest.fixture(scope="module")
+def commands(is_long):
+    return agent_commands(PYTHON, with_go=is_long or shutil.which("go"))
+
+
+@pytest.fixture(scope="module")
+def world(commands, is_long):
+    with MovingCluster() as cluster:
+        cluster.start(3)
+        yield World(cluster, commands, is_long)
+
+
+def test_every_type_both_ways(world):
     cql, names = world.cluster.cql, ", ".join(f"c{i}" for i in range(len(LITERALS)))
     columns = ", ".join(f"c{i} {name}" for i, name in enumerate(LITERALS))
     cql(f"CREATE TYPE k.place (name text, floors frozen<list<int>>); CREATE TABLE k.types (k int, r int, {columns}, PRIMARY KEY (k, r))")
@@ -206,7 +201,7 @@ def numbered_rows(world, table):
     return [f"0,{c},{-c}" for c in range(60)]
 
 
-def paging(world):
+def test_paging(world):
     rows = numbered_rows(world, "k.pages")
     for size in 1, 7, 60, 61:
         for where, expected in ("k = 0", rows), ("k = 1", []), ("v = -59 ALLOW FILTERING", rows[-1:]):
@@ -214,7 +209,7 @@ def paging(world):
             world.expect(expected, "next", 100)
 
 
-def alter_between_pages(world):
+def test_alter_between_pages(world):
     rows, select = numbered_rows(world, "k.altered"), "SELECT * FROM k.altered WHERE k = 0 AND c = ?"
     world.expect(["0,1,-1"], "execute", select, 1)
     world.expect([], "open", 5, "SELECT * FROM k.altered")
@@ -227,7 +222,7 @@ def alter_between_pages(world):
         assert "changed" in agent("next", 30, fails=True)[0], agent.name
 
 
-def table_recreated_with_a_type_of_the_same_width(world):
+def test_table_recreated_with_a_type_of_the_same_width(world):
     insert = "INSERT INTO k.again (k, v) VALUES (?, ?)"
     for name in "int", "float":
         world.cluster.cql(f"DROP TABLE IF EXISTS k.again; CREATE TABLE k.again (k int PRIMARY KEY, v {name})")
@@ -239,7 +234,7 @@ def table_recreated_with_a_type_of_the_same_width(world):
         world.expect([str(10 * len(world.agents))], "execute", "SELECT count(*) FROM k.again WHERE v = 7 ALLOW FILTERING")
 
 
-def lost_answers(world):
+def test_lost_answers(world, commands):
     def check(key):
         agent = agents[key]
         Writer(agent, key).write_round()
@@ -249,141 +244,121 @@ def lost_answers(world):
         same(agent("execute", "SELECT count(*) FROM k.drawn WHERE v = ? ALLOW FILTERING", key), ["2"], agent)
 
     world.cluster.cql("CREATE TABLE k.drawn (k uuid PRIMARY KEY, v int)")
-    with lossy_node(world.cluster) as host, contextlib.ExitStack() as stack:
-        agents = dict(enumerate(world.connect(stack, host), 100))
+    with world.cluster.lossy_node(PYTHON) as host, contextlib.ExitStack() as stack:
+        agents = dict(enumerate((stack.enter_context(Agent(name, *command, host)) for name, command in commands.items()), 100))
         at_once(check, agents)
 
 
-def killed_node(world):
-    for number in (1, 2, 3) if LONG else (1,):
+def test_killed_node(world):
+    for node in world.cluster.nodes if world.is_long else world.cluster.nodes[:1]:
         with world.load() as progress:
-            world.cluster.kill(number)
+            node.kill()
             progress()
             world.await_watches()
-            world.cluster.start(number)
-            world.cluster.wait_up()
+            world.cluster.start()
 
 
-def frozen_node(world):
-    for number in (1, 2, 3) if LONG else (2,):
+def test_frozen_node(world):
+    for node in world.cluster.nodes if world.is_long else world.cluster.nodes[1:2]:
         with world.load() as progress:
-            world.cluster.nodes[number].send_signal(signal.SIGSTOP)
+            node.pause()
             progress()
-            if LONG:
+            if world.is_long:
                 world.await_watches()
-            world.cluster.nodes[number].send_signal(signal.SIGCONT)
+            node.resume()
             world.cluster.wait_up()
 
 
-def rolling_restart(world, shift=0):
-    rows = numbered_rows(world, f"k.rolling{shift}")
-    world.expect([], "open", 5, f"SELECT * FROM k.rolling{shift}")
+def restart_in_turn(world, table, addresses):
+    rows = numbered_rows(world, table)
+    world.expect([], "open", 5, f"SELECT * FROM {table}")
     world.expect(rows[:7], "next", 7)
-    for number in 1, 2, 3:
+    for node, address in zip(world.cluster.nodes, addresses, strict=True):
         with world.load():
-            world.cluster.stop(number)
-            world.cluster.last_bytes[number - 1] += shift
-            world.cluster.start(number)
-            world.cluster.wait_up()
-        if number == 1:  # No contact point leads to a new address, so a client must learn one before the last old one is gone.
-            at_once(lambda agent: await_coordinator(agent, world.cluster.address(1)), world.agents)
+            node.stop()
+            node.address = address
+            world.cluster.start()
+        # No contact point leads to a new address, so a client must learn one before the last old one is gone.
+        if node is world.cluster.nodes[0]:
+            at_once(lambda agent: await_coordinator(agent, world.cluster.nodes[0].address), world.agents)
     world.expect(rows[7:], "next", 100)
 
 
-def new_addresses_node_by_node(world):
-    rolling_restart(world, shift=SHIFT)
+@pytest.mark.long  # The next test is one, too.
+def test_rolling_restart(world):
+    restart_in_turn(world, "k.rolling", world.cluster.addresses)
 
 
-def new_addresses_at_once(world):
-    at_once(world.cluster.kill, (1, 2, 3))
-    world.cluster.last_bytes = LAST_ADDRESSES
-    at_once(world.cluster.start, (1, 2, 3))
-    world.cluster.wait_up()
+def test_new_addresses_node_by_node(world):
+    restart_in_turn(world, "k.moving", world.next_addresses)
+
+
+def test_new_addresses_at_once(world):
+    world.cluster.move(world.last_addresses)
     with world.load():
         pass
 
 
-def a_name_leads_to_the_moved_cluster(world):
+def test_a_name_leads_to_the_moved_cluster(commands):
     """The name leads to the first node, so a request to the second shows that the client has the new topology."""
     def follow():
         for name in names:
-            name.target = cluster.address(1)
-        for number in 2, 1:
-            at_once(lambda agent, number=number: await_coordinator(agent, cluster.address(number)), agents)
+            name.target = cluster.nodes[0].address
+        for address in reversed(cluster.addresses):
+            at_once(lambda agent, address=address: await_coordinator(agent, address), agents)
 
-    def move(last_bytes):
-        at_once(cluster.kill, (1, 2))
-        cluster.last_bytes = last_bytes
-        at_once(cluster.start, (1, 2))
-        cluster.wait_up()
-
-    with Cluster(world.work / "moving", [51, 52]) as cluster, contextlib.ExitStack() as stack:
-        commands = world.commands
-        names = [stack.enter_context(Name(cluster.address(1))) for _ in commands]
-        agents = [stack.enter_context(Agent(client, *commands[client], name.contact_point))
+    with MovingCluster() as cluster, MovingCluster(rack="stranger") as stranger:
+        cluster.start(2)
+        names = [cluster.enter_context(Name(cluster.network.new_address(), cluster.addresses[0])) for _ in commands]
+        agents = [cluster.enter_context(Agent(client, *commands[client], name.contact_point))
                   for client, name in zip(commands, names, strict=True)]
         follow()
-        move([53, 54])
+        cluster.move(cluster.new_addresses())
         follow()
-        move([55, 56])
         # Another cluster of the same name gets the old address before the name is updated.
-        with Cluster(world.work / "stranger", [53], "rack=stranger"):
-            wait_for("probes of the other cluster", lambda: all(b"stranger" in name.responses for name in names))
-            follow()
+        stranger.add().address = cluster.addresses[0]
+        cluster.move(cluster.new_addresses())
+        stranger.start()
+        eventually(lambda: all(b"stranger" in name.responses for name in names))
+        follow()
 
 
-def no_write_reaches_another_cluster(world):
+def test_no_write_reaches_another_cluster(commands):
     """Another cluster of the same name takes over the node's address. Then the node returns elsewhere, and still advertises it."""
     def write_with_all(fails):
         at_once(lambda agent: agent("execute", "INSERT INTO k.t (k) VALUES (?)", 1, fails=fails), agents)
 
-    schema = "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; CREATE TABLE k.t (k int PRIMARY KEY)"
-    with Cluster(world.work / "given", [57]) as given, Cluster(world.work / "other", [58]) as other, contextlib.ExitStack() as stack:
-        given.cql(schema)
-        other.cql(schema)
-        agents = [stack.enter_context(Agent(client, *command, given.address())) for client, command in world.commands.items()]
+    with MovingCluster() as given, MovingCluster() as other:
+        for cluster in given, other:
+            cluster.start(1)
+            cluster.create_keyspace("k", 1)
+            cluster.cql("CREATE TABLE k.t (k int PRIMARY KEY)")
+        (node,), first, second = given.nodes, *given.addresses, *other.addresses
+        agents = given.agents(commands, first)
         write_with_all(fails=False)
-        given.kill(1)
-        other.kill(1)
-        other.last_bytes, given.last_bytes, given.settings = [57], [58], [f"advertise_client={address(57)}"]
-        other.start(1)
-        other.wait_up()
+        node.kill()
+        other.move([first])
         write_with_all(fails=True)
 
-        given.start(1)
-        given.wait_up()
-        agents = [stack.enter_context(Agent(client, *command, given.address())) for client, command in world.commands.items()]
+        node.configure(advertise_client=first)
+        given.move([second])
+        agents = given.agents(commands, second)
         write_with_all(fails=None)
-        assert other.digest("k.t")[0] == 0
+        assert digest(other, "k.t")[0] == 0
 
 
-def tests_of_the_packages(world):
-    certificates = world.work / "certificates"
-    tool("certificates", "authority", certificates, "--name", "clients")
-    tool("certificates", "node", certificates, address(34), "--out", world.work / "tls")
-    tool("certificates", "client", certificates, "tholos", "--out", world.work / "user")
-    secure = f"certificates={world.work}/tls", "certificate_roles=true", "authenticator=password", "superuser_password=secret"
-    with (Cluster(world.work / "plain", [31, 32, 33], datacenters=["east", "east", "west"]) as plain, lossy_node(plain) as lossy,
-          Cluster(world.work / "secure", [34], *secure)):
-        env = {**os.environ, "THOLOS_NODE": plain.address(), "THOLOS_LOSSY_NODE": lossy, "THOLOS_SECURE_NODE": address(34),
-               "THOLOS_CERTIFICATES": str(world.work / "user")}
-        commands = [[PYTHON, HERE / "python_test.py"]]
-        if WITH_GO:
-            commands.append(["go", "test", "-C", ROOT / "client/go", "-count=1", f"-race={LONG}", "./tholos"])
-        at_once(lambda command: subprocess.run(command, env=env, check=True, timeout=900), commands)
-
-
-def main():
-    checks = [every_type_both_ways, paging, alter_between_pages, table_recreated_with_a_type_of_the_same_width, lost_answers, killed_node,
-              frozen_node, rolling_restart, new_addresses_node_by_node, new_addresses_at_once, a_name_leads_to_the_moved_cluster,
-              no_write_reaches_another_cluster, tests_of_the_packages]
-    if not LONG:
-        checks.remove(rolling_restart)  # The next check is one, too.
-    if not WITH_GO:
-        print("skipped the Go client: go is missing")
-    words = [word for word in sys.argv[1:] if word != "--long"] or [""]
-    with contextlib.ExitStack() as stack:
-        run_checks([check for check in checks if any(word in check.__name__ for word in words)], World(stack), stop_at_failure=True)
-
-
-main()
+@pytest.mark.parametrize("race", [False, pytest.param(True, marks=pytest.mark.long)], ids=["plain", "race"])
+def test_tests_of_the_packages(commands, tmp_path, race):
+    with MovingCluster() as plain, MovingCluster(certificate_roles=True, authenticator="password", superuser_password="secret") as secure:
+        node, authority = secure.add(certificates=tmp_path / "tls"), tmp_path / "certificates"
+        tool("certificates", "authority", authority, "--name", "clients")
+        tool("certificates", "node", authority, node.address, "--out", tmp_path / "tls")
+        tool("certificates", "client", authority, "tholos", "--out", tmp_path / "user")
+        plain.start_in("east", "east", "west")
+        secure.start()
+        env = {**os.environ, "THOLOS_NODE": plain.addresses[0], "THOLOS_LOSSY_NODE": plain.enter_context(plain.lossy_node(PYTHON)),
+               "THOLOS_SECURE_NODE": node.address, "THOLOS_CERTIFICATES": str(tmp_path / "user")}
+        suites = [[*PYTHON, HERE / "python_package.py"]]
+        if "Go" in commands:
+            suites.append(["go", "test", "-C", ROOT / "client/go", "-count=1", f"-race={race}", "./tholos"])
+        at_once(lambda command: subprocess.run(command, env=env, check=True, timeout=900), suites)
