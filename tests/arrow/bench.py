@@ -15,7 +15,8 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.csv
 import tholos
-from servers import Cluster, keyspace_on, postgresql, tool
+from arrow.servers import keyspace_on, postgresql
+from harness import Cluster, eventually
 
 KEYS = {"one row for each partition": "id", "100 rows for each partition": "customer, id"}
 SELECT = "SELECT id, customer, amount, note, placed FROM orders"
@@ -63,18 +64,18 @@ def from_postgresql(rows):
 
 
 @contextlib.contextmanager
-def loaded(directory, nodes, key, file):
-    with tempfile.TemporaryDirectory(dir=directory) as own, Cluster(Path(own, "nodes"), "127.0.230", nodes) as cluster, \
-            tholos.connect(cluster.address()) as db:
+def loaded(nodes, key, file):
+    def cpu_while_resting():
+        before = sum(node.cpu_seconds() for node in cluster.nodes)
+        time.sleep(2)
+        return sum(node.cpu_seconds() for node in cluster.nodes) - before
+
+    with Cluster(shards=None) as cluster, tholos.connect(cluster.start(nodes)[0].address) as db:
         keyspace_on(db, "bench", nodes).execute(f"CREATE TABLE orders (id bigint, customer int, amount double, note text, placed timestamp, PRIMARY KEY ({key}))")
         cluster.tool("load", "--table", "bench.orders", file)
-        for number in cluster.nodes:
-            tool("--host", cluster.address(number), "flush")
-        idle = False
-        while not idle:  # Compaction and repair are not part of a read.
-            before = cpu_of(node.pid for node in cluster.nodes.values())
-            time.sleep(2)
-            idle = cpu_of(node.pid for node in cluster.nodes.values()) - before < 0.05 * nodes
+        for node in cluster.nodes:
+            cluster.tool("flush", on=node)
+        eventually(cpu_while_resting, lambda used: used < 0.05 * nodes, seconds=3600)  # Compaction and repair are not part of a read.
         yield cluster, db
 
 
@@ -87,10 +88,10 @@ def main():
         pyarrow.csv.write_csv(rows, file := Path(directory, "orders.csv"))
         for nodes in sizes:
             for shape, key in KEYS.items():
-                with loaded(directory, nodes, key, file) as (cluster, db):
-                    times = measure(lambda: db.arrow(SELECT).read_all(), lambda: [node.pid for node in cluster.nodes.values()], count)
+                with loaded(nodes, key, file) as (cluster, db):
+                    times = measure(lambda: db.arrow(SELECT).read_all(), lambda: [node.process.pid for node in cluster.nodes], count)
                     line(f"{'One node' if nodes == 1 else f'{nodes} nodes at QUORUM'}, {shape}", times, rival)
-                    memory = memory or [subprocess.check_output([sys.executable, "-c", STREAM, cluster.address(), select], text=True).split()
+                    memory = memory or [subprocess.check_output([sys.executable, "-c", STREAM, cluster.addresses[0], select], text=True).split()
                                         for select in (f"{SELECT} WHERE token(id) > {(1 << 63) // 10 * 8}", SELECT)]
     for streamed, kibibytes in memory:
         print(f"A client that streams {int(streamed):,} rows has at most {int(kibibytes) >> 10} MiB.")

@@ -15,10 +15,10 @@ import polars as pl
 import pyarrow as pa
 import pytest
 import tholos
-from servers import ROOT, Cluster, keyspace_on, postgresql
+from arrow.servers import keyspace_on, postgresql, separate_nodes
+from harness import ROOT, SEED
 from tholos._arrow.scan import Lane
 
-SEED = int(os.environ.get("THOLOS_SEED", 1))
 START = dt.datetime(2026, 1, 1, tzinfo=dt.UTC)
 SHOP = {"customers": "id int PRIMARY KEY, name text, country text, since date",
         "products": "id int PRIMARY KEY, category text, price decimal",
@@ -62,15 +62,14 @@ def comparable(rows):
     return sorted(([plain(value) for value in row] for row in rows), key=repr)
 
 
-def test_ten_queries_agree_with_postgresql_also_while_a_node_is_killed(tmp_path, monkeypatch):
+def test_ten_queries_agree_with_postgresql_also_while_a_node_is_killed(monkeypatch):
     tables = shop(random.Random(SEED))
     with postgresql() as (address, _), adbc_driver_postgresql.dbapi.connect(address) as rival, rival.cursor() as cursor:
         for name, rows in tables.items():
             cursor.adbc_ingest(name, rows)
         expected = [comparable(cursor.execute(query).fetchall()) for query in QUERIES]
     assert all(expected)
-    with Cluster(tmp_path / "nodes", "127.0.229", 3, "--shards", "1", "--set", "memory=1GiB") as cluster, \
-            tholos.connect(cluster.address(), timeout=60) as db:
+    with separate_nodes(3) as cluster, tholos.connect(cluster.addresses[0], timeout=60) as db:
         keyspace_on(db, "shop", 3)
         for name, rows in tables.items():
             db.execute(f"CREATE TABLE {name} ({SHOP[name]})")
@@ -81,12 +80,12 @@ def test_ten_queries_agree_with_postgresql_also_while_a_node_is_killed(tmp_path,
 
         def killing(lane, node, *arguments):
             if next(pages) == 0:
-                cluster.kill(int(node.address.partition(":")[0][-1]))
+                cluster.nodes[cluster.addresses.index(node.address.partition(":")[0])].kill()
             return send(lane, node, *arguments)
 
         monkeypatch.setattr(Lane, "_send", killing)
         assert [comparable(sql.sql(query).fetchall()) for query in QUERIES] == expected
-        assert len(cluster.nodes) == 2
+        assert len(cluster.running()) == 2
 
 
 @pytest.fixture
@@ -158,7 +157,7 @@ def test_random_filters_give_the_rows_of_the_whole_table(db, events):
 
 
 @pytest.mark.parametrize("options", ["", "'case_sensitive': 'false'", "'normalize': 'true'", "'ascii': 'true'"])
-def test_random_lazy_queries_equal_those_on_a_copy_beside_any_index(db, node, options):
+def test_random_lazy_queries_equal_those_on_a_copy_beside_any_index(db, cluster, options):
     names = ["Anna", "anna", "Zoe", "Zo\u00eb", "Zoe\u0308", "\u00c9mile", "emile", "b"]
     db.execute('CREATE TABLE t (shop int, "Name" text, n int, PRIMARY KEY (shop, "Name"))')
     db.execute_many('INSERT INTO t (shop, "Name", n) VALUES (?, ?, ?)', [[1, name, n] for n, name in enumerate(names)])
@@ -166,7 +165,7 @@ def test_random_lazy_queries_equal_those_on_a_copy_beside_any_index(db, node, op
     copy = frame.collect()
     sql.execute("CREATE TABLE stored AS FROM t")
     db.execute("""CREATE CUSTOM INDEX ON t ("Name") USING 'sai'""" + (options and f" WITH OPTIONS = {{{options}}}"))
-    node.tool("tasks", "--wait")
+    cluster.tool("tasks", "--wait")
     for _ in range(60):
         live, plain, query = frame, copy.lazy(), "FROM {}"
         for _ in range(rng.randrange(1, 4)):
@@ -251,7 +250,7 @@ def test_each_query_reads_the_present_rows_and_changes_are_errors(db):
 
 def test_a_program_ends_after_it_has_read_part_of_a_table(db, node, events):
     program = f"""import tholos
-db = tholos.connect({node.address()!r}, keyspace={db._shared.keyspace!r}, timeout=60)
+db = tholos.connect({node.address!r}, keyspace={db._shared.keyspace!r}, timeout=60)
 sql, reader = db.duckdb(page_size=1), db.arrow('SELECT * FROM "Events"', page_size=1)
 print(len(sql.sql("SELECT * FROM events LIMIT 1").to_arrow_table()), db.polars('"Events"', page_size=1).head(1).collect().height, len(reader.read_next_batch()))"""
     ran = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=120, check=False)
@@ -259,13 +258,14 @@ print(len(sql.sql("SELECT * FROM events LIMIT 1").to_arrow_table()), db.polars('
 
 
 @pytest.mark.parametrize("page", ["guides/analytics.md", "reference/arrow.md"])
-def test_the_examples_of_the_manual(node, tmp_path, page):
-    node.cql("DROP KEYSPACE IF EXISTS debian; CREATE KEYSPACE debian WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
-    node.tool("cql", "-f", ROOT / "deploy/debian-packages.cql")
-    node.tool("load", "--table", "debian.packages", shutil.copy(ROOT / "deploy/debian-packages-sample.csv", tmp_path))
+def test_the_examples_of_the_manual(cluster, node, tmp_path, page):
+    cluster.cql("DROP KEYSPACE IF EXISTS debian")
+    cluster.create_keyspace("debian", 1)
+    cluster.tool("cql", "-f", ROOT / "deploy/debian-packages.cql")
+    cluster.tool("load", "--table", "debian.packages", shutil.copy(ROOT / "deploy/debian-packages-sample.csv", tmp_path))
     blocks = re.findall("(?s)```python\n(.*?)```\n(?:```text\n(.*?)```)?", (ROOT / "docs" / page).read_text())
     assert len(blocks) > 2
-    script = "\n".join(code for code, _ in blocks).replace("127.0.0.1", node.address())
+    script = "\n".join(code for code, _ in blocks).replace("127.0.0.1", node.address)
     printed = subprocess.check_output([sys.executable, "-c", script], cwd=tmp_path, text=True, env={**os.environ, "MPLCONFIGDIR": str(tmp_path)})
     assert re.fullmatch("(?s)" + re.escape("".join(text for _, text in blocks)).replace(r"\.\.\.", ".*"), printed), printed
     assert page.startswith("reference") or next(tmp_path.glob("*.png")).stat().st_size > 5000

@@ -11,7 +11,8 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 import tholos
-from types_test import SEED, SIMPLE, by_rows, random_type, random_value
+from arrow.types_test import SIMPLE, by_rows, random_type, random_value
+from harness import SEED
 
 ROWS = 24
 ENGINE_ERRORS = (pa.ArrowException, duckdb.Error, pl.exceptions.PolarsError, pl.exceptions.PanicException, OverflowError, ValueError)
@@ -123,10 +124,10 @@ def test_a_value_comes_back_from_a_frame_or_is_refused(db, depth, convert):
 
 @pytest.mark.parametrize("file", ["t.csv", "t.json"])
 @pytest.mark.parametrize("depth", [0, 1, 2, 3])
-def test_every_value_comes_back_from_a_file(db, node, tmp_path, depth, file):
+def test_every_value_comes_back_from_a_file(db, cluster, tmp_path, depth, file):
     _, trees = fill(db, depth, finite if file == "t.json" else lambda value, _: value)
     keyspace = db._shared.keyspace
-    node.cql(f"COPY {keyspace}.t TO '{tmp_path}/t.csv' WITH HEADER = TRUE")
+    cluster.cql(f"COPY {keyspace}.t TO '{tmp_path}/t.csv' WITH HEADER = TRUE")
     (tmp_path / "t.json").write_text("".join(line + "\n" for (line,) in db.execute("SELECT JSON * FROM t")))
-    node.tool("load", "--table", f"{keyspace}.back", tmp_path / file)
+    cluster.tool("load", "--table", f"{keyspace}.back", tmp_path / file)
     assert by_rows(db, "back", trees) == by_rows(db, "t", trees)

@@ -10,7 +10,8 @@ import traceback
 import pyarrow as pa
 import pytest
 import tholos
-from servers import Cluster, keyspace_on, wait_for
+from arrow.servers import keyspace_on, separate_nodes
+from harness import PASSWORD, PASSWORDS, eventually
 from tholos._arrow.scan import Lane
 from tholos._calls import Call
 from tholos._token import token_of
@@ -37,7 +38,7 @@ def lanes():
 def test_statements_give_the_rows_of_execute(db):
     fill(db).execute("CREATE INDEX ON t (v)")
     db.execute("CREATE MATERIALIZED VIEW by_c AS SELECT * FROM t WHERE p IS NOT NULL AND c IS NOT NULL PRIMARY KEY (c, p)")
-    wait_for("the view", lambda: is_readable(db, "SELECT * FROM by_c") and is_readable(db, "SELECT * FROM t WHERE v = '7/1'"))
+    eventually(lambda: is_readable(db, "SELECT * FROM by_c") and is_readable(db, "SELECT * FROM t WHERE v = '7/1'"))
     for select, values in [("SELECT * FROM t", []), ("SELECT DISTINCT p FROM t", []), ("SELECT * FROM t PER PARTITION LIMIT 2", []),
                            ("SELECT v FROM t WHERE c > ? ALLOW FILTERING", [30]), ("SELECT * FROM t WHERE v = ?", ["7/1"]),
                            ("SELECT * FROM by_c", []), ("SELECT p FROM t WHERE token(p) > ? AND token(p) <= ?", [-1 << 60, 1 << 62])]:
@@ -100,7 +101,7 @@ def test_a_slow_reader_holds_few_pages_and_a_dropped_one_no_thread(db, monkeypat
     assert lanes() > 0
     del reader
     gc.collect()
-    wait_for("the lanes to end", lambda: lanes() == 0)
+    eventually(lambda: lanes() == 0)
 
 
 def test_the_rest_of_an_interrupted_scan_does_not_pass_for_the_whole(db, monkeypatch):
@@ -109,7 +110,7 @@ def test_the_rest_of_an_interrupted_scan_does_not_pass_for_the_whole(db, monkeyp
 
     def interrupting(*arguments):
         if next(pages) == 0:
-            wait_for("the reader to wait", lambda: "results.get" in traceback.format_stack(sys._current_frames()[threading.main_thread().ident])[-1])
+            eventually(lambda: "results.get" in traceback.format_stack(sys._current_frames()[threading.main_thread().ident])[-1])
             signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
             interrupted.wait(60)
         return next_page(*arguments)
@@ -128,7 +129,7 @@ def test_ten_times_the_rows_stream_in_the_same_memory(db, node):
     """The rows have 200 MB, which is more than the whole process may grow to."""
     db.execute("CREATE TABLE t (k int PRIMARY KEY, v blob)")
     program = f"""import resource, tholos
-db = tholos.connect({node.address()!r}, keyspace={db._shared.keyspace!r}, timeout=60)
+db = tholos.connect({node.address!r}, keyspace={db._shared.keyspace!r}, timeout=60)
 print(sum(batch.num_rows for batch in db.arrow("SELECT * FROM t")), [line for line in open("/proc/self/status") if "VmHWM" in line][0].split()[1])"""
     peaks = []
     for rows in 2_000, 20_000:
@@ -139,14 +140,13 @@ print(sum(batch.num_rows for batch in db.arrow("SELECT * FROM t")), [line for li
     assert peaks[1] < peaks[0] + 50_000, peaks
 
 
-def test_a_scan_has_the_permissions_of_its_role(tmp_path):
-    settings = "authenticator=password", "authorizer=roles", "superuser_password=secret", "memory=1GiB"
-    with Secured(tmp_path / "node", "127.0.228", 1, "--shards", "1", *(f"--set={each}" for each in settings)) as cluster, \
-            tholos.connect(cluster.address(), user="tholos", password="secret", timeout=60) as admin:
+def test_a_scan_has_the_permissions_of_its_role():
+    with separate_nodes(1, authorizer="roles", **PASSWORDS) as cluster, \
+            tholos.connect(cluster.addresses[0], user="tholos", password=PASSWORD, timeout=60) as admin:
         fill(keyspace_on(admin, "k", 1)).execute("CREATE TABLE hidden (k int PRIMARY KEY)")
         admin.execute("CREATE ROLE analyst WITH LOGIN = true AND PASSWORD = 'analyst'")
         admin.execute("GRANT SELECT ON t TO analyst")
-        with tholos.connect(cluster.address(), user="analyst", password="analyst", keyspace="k", timeout=60) as analyst:
+        with tholos.connect(cluster.addresses[0], user="analyst", password="analyst", keyspace="k", timeout=60) as analyst:
             sql = analyst.duckdb()
             assert sql.sql("SELECT count(*) FROM t").fetchall() == [(len(ROWS),)]
             with pytest.raises(tholos.PermissionDeniedError):
@@ -157,19 +157,11 @@ def test_a_scan_has_the_permissions_of_its_role(tmp_path):
                 analyst.write_arrow("t", pa.table({"p": [1], "c": [1]}))
 
 
-class Secured(Cluster):
-    def wait_up(self):
-        socket = self.directory / "1/tholos.sock"
-        wait_for("the node's socket", socket.exists)
-        subprocess.run([self.programs / "tholos", "--host", socket, "status", "--wait-up", "1", "--timeout", "120"], check=True, capture_output=True)
-
-
-def test_ranges_go_to_their_replicas_and_survive_a_kill_at_their_consistency_level(tmp_path, monkeypatch):
-    with Cluster(tmp_path / "nodes", "127.0.227", 3, "--shards", "1", "--set", "memory=1GiB") as cluster, \
-            tholos.connect(cluster.address(), timeout=60) as db:
+def test_ranges_go_to_their_replicas_and_survive_a_kill_at_their_consistency_level(monkeypatch):
+    with separate_nodes(3) as cluster, tholos.connect(cluster.addresses[0], timeout=60) as db:
         fill(keyspace_on(db, "single", 1))
         fill(keyspace_on(db, "triple", 3))
-        wait_for("the topology", lambda: db._shared.nodes.borders("single") and db._shared.nodes.local_count == 3)
+        eventually(lambda: db._shared.nodes.borders("single") and db._shared.nodes.local_count == 3)
         asked, send = collections.defaultdict(set), Lane._send
 
         def noting(lane, node, *arguments):
@@ -184,13 +176,12 @@ def test_ranges_go_to_their_replicas_and_survive_a_kill_at_their_consistency_lev
             assert replica.partition(":")[0] in cluster.tool("nodetool", "getendpoints", "single", "t", str(key))
         assert len(asked) == 3
 
-        for victim in 1, 2:
+        for victim in cluster.nodes[:2]:
             reader = db.arrow("SELECT * FROM t", page_size=11)
             taken = [reader.read_next_batch() for _ in range(20)]
-            cluster.kill(victim)
+            victim.kill()
             assert sorted(tuples([*taken, *reader])) == ROWS
             with pytest.raises(tholos.Error):
                 db.arrow("SELECT * FROM t", consistency="ALL", timeout=1).read_all()
-            if victim == 1:
-                cluster.start(victim)
-                cluster.wait_up()
+            if victim is cluster.nodes[0]:
+                cluster.start()

@@ -3,18 +3,17 @@ import contextlib
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests"))
+from harness import ROOT, Cluster
 
-from backup import harness  # noqa: E402
 
-sys.path.pop()  # Otherwise tests/grpc would pass for the module grpc.
-
-Cluster, tool, wait_for = harness.Cluster, harness.tool, harness.wait_for
+@contextlib.contextmanager
+def separate_nodes(count, **settings):
+    with Cluster(shards=1, memory="1GiB", **settings) as cluster:
+        cluster.start(count)
+        yield cluster
 
 
 def keyspace_on(client, name, replicas):
@@ -26,6 +25,7 @@ def keyspace_on(client, name, replicas):
 @contextlib.contextmanager
 def postgresql():
     """Yields its address and its process id. It has default settings."""
+    subprocess.run([ROOT / "deploy/install-dependencies", "postgresql"], check=True)
     programs = max(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda path: int(path.parent.name))
     user = {"user": "nobody", "cwd": "/"} if os.geteuid() == 0 else {}  # PostgreSQL refuses to run as root.
 

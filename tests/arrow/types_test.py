@@ -11,9 +11,9 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 import tholos
+from harness import SEED
 from tholos._values import decode_time, encode_time
 
-SEED = int(os.environ.get("THOLOS_SEED", 1))
 EXACT = decimal.Context(prec=200)
 BITS = {"tinyint": 8, "smallint": 16, "int": 32, "bigint": 64}
 SIMPLE = [*BITS, "ascii", "text", "blob", "boolean", "float", "double", "decimal", "varint", "timestamp", "date", "time", "uuid", "timeuuid",

@@ -200,7 +200,7 @@ def test_a_query_that_is_not_written_to_its_end_is_closed(db, node):
     db.execute(TABLE)
     db.write_arrow("t", pa.table({"k": range(40_000)}))
     program = f"""import gc, tholos
-db = tholos.connect({node.address()!r}, keyspace={db._shared.keyspace!r}, timeout=60)
+db = tholos.connect({node.address!r}, keyspace={db._shared.keyspace!r}, timeout=60)
 sql = db.duckdb(page_size=3)
 try:
     db.write_arrow("t", sql.sql("SELECT k, 0.5 AS n FROM t"))
