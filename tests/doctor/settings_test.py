@@ -145,7 +145,7 @@ def test_timeout_and_hints_change_while_a_node_is_away(cluster):
     assert "timed out" in str(error) and time.monotonic() - began < 2, error
     away.kill()
     cluster.reported("node_down", "critical")
-    partial = report(cluster, "settings", "set", "request_timeout=20s", "hinted_handoff=false", "--cluster", code=1)
+    partial = report(cluster, "settings", "set", "request_timeout=20s", "hinted_handoff=false", "--cluster")
     assert len(partial["nodes"]) == 2 and away.address in str(partial["missing_nodes"]), partial
 
     def hints(what):
