@@ -3,22 +3,18 @@ import base64
 import http.client
 import json
 import mimetypes
+import os
 from contextlib import closing, contextmanager
-from pathlib import Path
 
-from harness import Cluster, tool, wait_for
+from harness import NO_LOGIN, ROOT, Cluster, eventually
+from harness.browser import MARKUP, SCREENSHOTS
 from playwright.sync_api import expect
 
-SOURCES = Path(__file__).resolve().parents[2] / "console"
+SOURCES = ROOT / "console"
 PORT = 9180
 TIMEOUT_MS = 60_000
 PASSWORD = "pässword:of-the-tests"
-MARKUP = "<img src=x onerror=alert(1)>"
 ORDERS = 250
-
-
-def settings(**values):
-    return [word for name, value in values.items() for word in ("--set", f"{name}={value}")]
 
 
 def request(host, path, statement=None, tls=None, **headers):
@@ -46,20 +42,17 @@ def responds(*arguments, **options):
 class ShopCluster(Cluster):
     """Nodes on three racks, with passwords, permissions and an audit log."""
 
-    def __init__(self, directory, prefix, size=3, **values):
-        super().__init__(directory, prefix, size)
-        self.values = {"slow_request": "1ms", **values}
+    def __init__(self, **settings):
+        super().__init__(**{"shards": 1, "authenticator": "password", "authorizer": "roles", "superuser": "admin", "slow_request": "1ms",
+                            "superuser_password": PASSWORD, "audit_log": "audit.log", "audit_statements": "shop:clerk", **settings})
 
-    def start(self, number):
-        self.flags = ["--shards", "1", *settings(
-            rack=f"r{3 if number == 4 else (number - 1) % 3 + 1}", authenticator="password", authorizer="roles", superuser="admin",
-            superuser_password=PASSWORD, audit_log="audit.log", audit_statements="shop:clerk", **self.values)]
-        super().start(number)
+    def add(self, **settings):
+        number = len(self.nodes) + 1
+        return super().add(rack=f"r{3 if number == 4 else (number - 1) % 3 + 1}", **settings)
 
-    def tool(self, *words, **options):
-        socket = self.directory / "1/tholos.sock"
-        wait_for("the first node's socket", socket.exists)
-        return tool("--host", socket, *words, **options)
+    def tool(self, *words, on=None, **options):
+        """It uses the socket, so that the pages and the audit log show only what the browser does as admin."""
+        return super().tool(*words, on=on or self.nodes[0].socket, env=NO_LOGIN, **options)
 
     def fill(self):
         orders = "".join(f"INSERT INTO shop.orders (customer, id, item, total) VALUES ('ada', {n}, 'Item {n}', {n}.50);"
@@ -74,34 +67,33 @@ class ShopCluster(Cluster):
             CREATE ROLE clerk WITH PASSWORD = '{PASSWORD}' AND LOGIN = true;
             GRANT SELECT ON shop.orders TO clerk""")
         self.tool("flush")
-        wait_for("the superuser", lambda: responds(self.address(), "/console/query", "SELECT * FROM system.local"))
+        eventually(lambda: responds(self.nodes[0].address, "/console/query", "SELECT * FROM system.local"))
 
     def rows(self, statement):
-        response = request(self.address(), "/console/query", statement)
+        response = request(self.nodes[0].address, "/console/query", statement)
         assert response.status == 200, response.text
         return json.loads(response.text).get("rows")
 
-    @contextmanager
-    def separate_node(self, number, **values):
-        """A cluster of one node with other settings. Yields its address."""
-        other = Cluster(self.directory / f"separate{number}", self.prefix, 1, "--shards", "1", *settings(**values))
-        other.address = lambda _=1: self.address(number)
-        other.start(1)
-        try:
-            wait_for("the separate node", lambda: responds(other.address(), "/readyz"))
-            yield other.address()
-        finally:
-            other.kill(1)
+
+@contextmanager
+def separate_node(**settings):
+    """A cluster of one node with other settings. Yields its address."""
+    with Cluster(shards=1, **settings) as other:
+        yield other.start(1)[0].address
+
+
+def choose_range(page, name):
+    page.get_by_label("Last", exact=True).select_option(name)
 
 
 class Console:
-    def __init__(self, cluster, browser, options):
-        self.cluster, self.options = cluster, options
+    def __init__(self, cluster, browser):
+        self.cluster = cluster
         self.context = browser.new_context(ignore_https_errors=True)
         self.context.set_default_timeout(TIMEOUT_MS)
         expect.set_options(timeout=TIMEOUT_MS)
-        if options.sources:
-            self.headers = dict(request(cluster.address(), "/console/").getheaders())
+        if os.environ.get("THOLOS_CONSOLE_SOURCES"):  # The browser then gets the files of console/, not those in tholosd.
+            self.headers = dict(request(cluster.nodes[0].address, "/console/").getheaders())
             del self.headers["Content-Length"], self.headers["Content-Type"]
             self.context.route(lambda url: self.source_of(url).is_file(), self.serve_source)
 
@@ -136,7 +128,7 @@ class Console:
                 assert not faults, faults
 
     def open(self, fragment, role="admin", host=None, scheme="http"):
-        self.origin = f"{scheme}://{host or self.cluster.address()}:{PORT}"
+        self.origin = f"{scheme}://{host or self.cluster.nodes[0].address}:{PORT}"
         self.page.goto(f"{self.origin}/console/#{fragment}")
         if role:
             self.log_in(role)
@@ -183,7 +175,7 @@ class Console:
         for width in (400, 1280):
             self.page.set_viewport_size({"width": width, "height": 720})
             assert self.page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} exceeds {width} px"
-            for theme in ("dark", "light") if self.options.screenshots else ():
+            for theme in ("dark", "light") if SCREENSHOTS else ():
                 self.page.emulate_media(color_scheme=theme)
                 expect(self.page.locator("header")).not_to_contain_text(f"{theme.title()} theme")
-                self.page.screenshot(path=self.options.screenshots / f"{name}-{theme}-{width}.png", full_page=True)
+                self.page.screenshot(path=SCREENSHOTS / f"{name}-{theme}-{width}.png", full_page=True)

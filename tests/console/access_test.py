@@ -1,15 +1,16 @@
 """Roles, the audit log, Host and Origin, TLS, and the settings."""
 import ssl
 
-from fixture import PASSWORD, PORT, request, responds
-from harness import tool, wait_for
+import pytest
+from console.fixture import PASSWORD, PORT, request, responds, separate_node
+from harness import Cluster, eventually, tool
 from playwright.sync_api import expect
 
 READ = "SELECT cluster_name FROM system.local"
 
 
-def a_login_is_needed_and_not_stored(console, page):
-    assert request(console.cluster.address(), "/console/query", READ, Authorization=None).status == 401
+def test_a_login_is_needed_and_not_stored(console, page):
+    assert request(console.cluster.nodes[0].address, "/console/query", READ, Authorization=None).status == 401
     console.open("nodes", role=None)
     console.log_in("admin", "wrong")
     expect(page.get_by_role("alert")).to_contain_text("password")
@@ -22,7 +23,7 @@ def a_login_is_needed_and_not_stored(console, page):
     expect(page.locator("h1")).to_have_text("Log in")
 
 
-def a_role_sees_only_what_it_may_and_is_audited(console, page):
+def test_a_role_sees_only_what_it_may_and_is_audited(console, page):
     console.open("overview", role="clerk")
     expect(console.card("Findings")).to_contain_text("This role may not see")
     expect(console.tile("Nodes up")).to_have_text("3 of 3")
@@ -37,16 +38,16 @@ def a_role_sees_only_what_it_may_and_is_audited(console, page):
     console.follow("Statements")
     expect(page.locator("table")).to_contain_text("shop.orders")
     assert "salaries" not in page.content()
-    log = console.cluster.directory / "1/audit.log"
+    log = console.cluster.nodes[0].data / "audit.log"
     for event, what in (("login", ""), ("refused", "salaries"), ("statement", "SELECT item")):
         start = f'"event":"{event}","role":"clerk","client":"127.'
-        wait_for(f"the audit event {event}", lambda start=start, what=what: any(
+        eventually(lambda start=start, what=what: any(
             start in line and what in line for line in log.read_text().splitlines()), seconds=30)
     assert PASSWORD not in log.read_text()
 
 
-def foreign_origins_and_hosts_are_refused(console, _):
-    host = console.cluster.address()
+def test_foreign_origins_and_hosts_are_refused(console):
+    host = console.cluster.nodes[0].address
     write = "INSERT INTO shop.salaries (name) VALUES ('foreign')"
     for origin in ("http://other.invalid", "null", f"http://{host}:8080", f"http://{host}:{PORT}.other.invalid"):
         assert request(host, "/console/query", write, Origin=origin).status == 403, origin
@@ -62,11 +63,12 @@ def foreign_origins_and_hosts_are_refused(console, _):
         assert responds(host, path, Host="other.invalid", Authorization=None), path
 
 
-def another_page_cannot_use_an_open_node(console, page):
+@pytest.mark.long
+def test_another_page_cannot_use_an_open_node(console, page):
     create = "CREATE KEYSPACE foreign_page WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
-    with console.cluster.separate_node(13) as host, console.context.new_page() as foreign:
+    with separate_node() as host, console.context.new_page() as foreign:
         # This page has another origin, and no policy of its own that would stop the request.
-        foreign.goto(f"http://{console.cluster.address()}:{PORT}/healthz")
+        foreign.goto(f"http://{console.cluster.nodes[0].address}:{PORT}/healthz")
         outcomes = foreign.evaluate("""([url, query]) => Promise.allSettled(["cors", "no-cors"].map(mode => fetch(url,
             {method: "POST", mode, headers: {"Content-Type": "application/json"}, body: JSON.stringify({query})})))""",
                                     [f"http://{host}:{PORT}/console/query", create])
@@ -75,14 +77,16 @@ def another_page_cannot_use_an_open_node(console, page):
         expect(console.run(create)).to_contain_text("Done")
 
 
-def tls_covers_the_console_and_metrics_stay_plain(console, page):
-    directory, host = console.cluster.directory / "certificates", console.cluster.address(11)
-    tool("certificates", "authority", directory, "--name", "test")
-    tool("certificates", "node", directory, host)
-    tls = ssl.create_default_context(cafile=directory / "ca.crt")
-    with console.cluster.separate_node(11, certificates=directory / "nodes" / host, console_hosts="db.invalid",
-                                       open_network="true"):
-        wait_for("the console", lambda: responds(host, "/console/query", READ, tls))
+def test_tls_covers_the_console_and_metrics_stay_plain(console, page):
+    with Cluster(shards=1, console_hosts="db.invalid", open_network=True) as other:
+        directory, node = other.directory / "certificates", other.add()
+        host = node.address
+        tool("certificates", "authority", directory, "--name", "test")
+        tool("certificates", "node", directory, host)
+        tls = ssl.create_default_context(cafile=directory / "ca.crt")
+        node.configure(certificates=directory / "nodes" / host)
+        other.start()
+        eventually(lambda: responds(host, "/console/query", READ, tls))
         assert responds(host, "/console/query", READ, tls, Host="db.invalid")
         assert request(host, "/console/query", READ, tls, Host="other.invalid").status == 403
         assert request(host, "/console/query", READ).status == 403
@@ -93,14 +97,8 @@ def tls_covers_the_console_and_metrics_stay_plain(console, page):
         console.check_layout("tables-empty")
 
 
-def the_console_can_be_turned_off(console, _):
-    with console.cluster.separate_node(12, console="false") as host:
+def test_the_console_can_be_turned_off():
+    with separate_node(console=False) as host:
         assert request(host, "/console/").status == 404
         assert request(host, "/console/query", READ).status in (404, 405)
         assert responds(host, "/metrics")
-
-
-QUICK = [a_login_is_needed_and_not_stored, a_role_sees_only_what_it_may_and_is_audited,
-         foreign_origins_and_hosts_are_refused, tls_covers_the_console_and_metrics_stay_plain,
-         the_console_can_be_turned_off]
-LONG = [another_page_cannot_use_an_open_node]

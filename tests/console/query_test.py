@@ -2,7 +2,9 @@
 import csv
 import io
 
-from fixture import MARKUP, ORDERS
+import pytest
+from console.fixture import ORDERS
+from harness.browser import MARKUP
 from playwright.sync_api import expect
 
 
@@ -14,7 +16,7 @@ def download(console):
     return list(csv.reader(io.StringIO(text[1:], newline="")))
 
 
-def results_are_paged_and_exact(console, page):
+def test_results_are_paged_and_exact(console, page):
     console.open("query")
     expect(console.run("USE shop")).to_contain_text("The keyspace is now shop")
     expect(page.get_by_label("Keyspace")).to_have_value("shop")
@@ -28,7 +30,7 @@ def results_are_paged_and_exact(console, page):
     assert download(console) == [["id"], *([str(n)] for n in range(ORDERS))]
 
 
-def a_csv_file_has_no_formulas_and_repeats_no_write(console, page):
+def test_a_csv_file_has_no_formulas_and_repeats_no_write(console, page):
     formulas, plain = ["=1+1", "+1", "-1", "@A1", " =1", "\t1"], ['a,"b"\nc', "Καλημέρα"]
     for number, name in enumerate(formulas + plain):
         console.cluster.rows(f"INSERT INTO shop.salaries (name, amount) VALUES ('{name}', {number - 100})")
@@ -43,7 +45,8 @@ def a_csv_file_has_no_formulas_and_repeats_no_write(console, page):
     assert console.statements.count(write) == 1
 
 
-def a_csv_file_is_never_truncated(console, page):
+@pytest.mark.long
+def test_a_csv_file_is_never_truncated(console, page):
     console.open("query")
     result = console.run("SELECT id FROM shop.orders")
     downloads = []
@@ -58,7 +61,7 @@ def a_csv_file_is_never_truncated(console, page):
     assert not downloads
 
 
-def a_lost_write_has_an_unknown_outcome(console, page):
+def test_a_lost_write_has_an_unknown_outcome(console, page):
     console.open("query")
     page.route("**/console/query", lambda route: route.abort())
     write = "/* select */ DELETE FROM shop.salaries WHERE name = 'lost'"
@@ -68,17 +71,17 @@ def a_lost_write_has_an_unknown_outcome(console, page):
     assert console.statements.count(write) == 1
 
 
-def a_trace_has_a_lane_for_each_node(console, page):
+def test_a_trace_has_a_lane_for_each_node(console, page):
     console.open("query")
     page.get_by_label("Consistency").select_option("ALL")
     page.get_by_role("checkbox").check()
     console.run("SELECT * FROM shop.orders WHERE customer = 'ada' LIMIT 3")
     expect(page.locator(".lane")).to_have_count(3)
-    expect(page.locator(".lane").first).to_contain_text(f"{console.cluster.address()}:7000 coordinator")
+    expect(page.locator(".lane").first).to_contain_text(f"{console.cluster.nodes[0].address}:7000 coordinator")
     console.check_layout("query")
 
 
-def markup_stays_text_and_a_url_runs_nothing(console, page):
+def test_markup_stays_text_and_a_url_runs_nothing(console, page):
     console.cluster.rows(f"""INSERT INTO shop."Notes" (key, "{MARKUP}") VALUES ('{MARKUP}', '{MARKUP}')""")
     images = page.locator("main img")
     console.open("tables?keyspace=shop&table=Notes")
@@ -97,9 +100,3 @@ def markup_stays_text_and_a_url_runs_nothing(console, page):
     console.follow("Statements")
     expect(page.locator("table")).to_contain_text(MARKUP)
     assert images.count() == 0
-
-
-QUICK = [results_are_paged_and_exact, a_csv_file_has_no_formulas_and_repeats_no_write,
-         a_lost_write_has_an_unknown_outcome, a_trace_has_a_lane_for_each_node,
-         markup_stays_text_and_a_url_runs_nothing]
-LONG = [a_csv_file_is_never_truncated]

@@ -2,25 +2,27 @@
 import time
 from contextlib import contextmanager
 
-from fixture import ShopCluster
-from history_checks import choose_range
+import pytest
+from console.fixture import Console, ShopCluster, choose_range
 from playwright.sync_api import expect
+
+pytestmark = pytest.mark.long
 
 NODES = 24
 TABLES = 500
 LOAD_SECONDS_MAX = 15
 
 
-class LargeCluster(ShopCluster):
-    def __init__(self, directory, prefix):
-        super().__init__(directory, prefix, NODES, memory="256MiB", balance_after=0, slow_request="500ms")
-
-    def fill(self):
-        super().fill()
+@pytest.fixture(scope="module")
+def shop(browser):
+    with ShopCluster(memory="256MiB", balance_after=0, slow_request="500ms") as cluster:
+        cluster.start(NODES)
+        cluster.fill()
         names = [f"shop.orders_of_region_{n}" for n in range(TABLES - 3)]
-        self.cql("".join(f"CREATE TABLE {name} (k int PRIMARY KEY, v text);" for name in names))
-        self.cql("".join(f"INSERT INTO {name} (k, v) VALUES ({n}, 'x'); SELECT v FROM {name} WHERE k = {n};"
-                         for n, name in enumerate(names)))
+        cluster.cql("".join(f"CREATE TABLE {name} (k int PRIMARY KEY, v text);" for name in names))
+        cluster.cql("".join(f"INSERT INTO {name} (k, v) VALUES ({n}, 'x'); SELECT v FROM {name} WHERE k = {n};"
+                            for n, name in enumerate(names)))
+        yield Console(cluster, browser)
 
 
 @contextmanager
@@ -35,7 +37,7 @@ def loading(console, name):
     assert console.page.evaluate("document.documentElement.scrollHeight") < 3000, f"{name} is too long to read"
 
 
-def every_page_of_a_large_cluster_loads(console, page):
+def test_every_page_of_a_large_cluster_loads(console, page):
     with loading(console, "overview"):
         console.open("overview")
         expect(console.tile("Nodes up")).to_have_text(f"{NODES} of {NODES}")
@@ -49,16 +51,12 @@ def every_page_of_a_large_cluster_loads(console, page):
             expect(page.locator("main")).to_contain_text(text)
 
 
-def the_overview_stays_readable_without_a_rack(console, page):
-    for number in range(3, NODES + 1, 3):
-        console.cluster.kill(number)
+def test_the_overview_stays_readable_without_a_rack(console, page):
+    for node in console.cluster.nodes[2::3]:
+        node.kill()
     console.open("overview")
     expect(console.tile("Nodes up")).to_have_text(f"{NODES * 2 // 3} of {NODES}")
     with loading(console, "rack-down"):
         page.goto("about:blank")
         console.open("overview")
     expect(console.tile("Health")).to_be_in_viewport()
-
-
-QUICK = [every_page_of_a_large_cluster_loads, the_overview_stays_readable_without_a_rack]
-LONG = []

@@ -1,11 +1,12 @@
 """The pages that refresh themselves, in a cluster without failures."""
 import random
 
-from fixture import MARKUP
+import pytest
+from harness.browser import MARKUP
 from playwright.sync_api import expect
 
 
-def every_page_shows_the_cluster(console, page):
+def test_every_page_shows_the_cluster(console, page):
     console.open("overview")
     expect(console.tile("Nodes up")).to_have_text("3 of 3")
     expect(console.tile("Health")).not_to_have_text("Unknown")
@@ -46,7 +47,7 @@ def every_page_shows_the_cluster(console, page):
     console.check_layout("jobs")
 
 
-def a_mocked_failing_job_comes_first(console, page):
+def test_a_mocked_failing_job_comes_first(console, page):
     job = {"name": "a.job", "node": "192.0.2.1:7000", "state": "ended", "steps": 9, "failures": 0, "total_ms": 5,
            "last_success_at": None, "last_error_at": None, "last_error": None}
     console.mock_view("jobs", [job, {**job, "name": "z.job", "state": "failing", "last_error": MARKUP,
@@ -55,7 +56,7 @@ def a_mocked_failing_job_comes_first(console, page):
     expect(page.locator("tbody tr:first-child td")).to_contain_text(["z.job", "Failing", "Never", MARKUP])
 
 
-def a_mocked_running_read_can_be_cancelled(console, page):
+def test_a_mocked_running_read_can_be_cancelled(console, page):
     read = {"id": "00000000000000a1", "role": MARKUP, "client": "192.0.2.9", "node": "192.0.2.1:7000", "age_ms": 9000,
             "cpu_ms": 250, "query": f'SELECT "{MARKUP}" FROM shop."Notes"', "cancellable": True}
     write = {**read, "id": "00000000000000a2", "age_ms": 5, "query": "TRUNCATE shop.orders", "cancellable": False}
@@ -77,7 +78,7 @@ def a_mocked_running_read_can_be_cancelled(console, page):
     assert console.statements.count(cancel) == 2
 
 
-def the_roles_of_mocked_statements_stay_text(console, page):
+def test_the_roles_of_mocked_statements_stay_text(console, page):
     row = {"keyspace_name": "shop", "table_name": "orders", "query": "SELECT * FROM shop.orders"}
     console.mock_view("statements", [{**row, "roles": [MARKUP, "clerk"]}])
     console.mock_view("slow_queries", [{**row, "role": MARKUP, "timestamp": "2026-01-01 00:00:00.000Z"}])
@@ -87,7 +88,7 @@ def the_roles_of_mocked_statements_stay_text(console, page):
     expect(console.card("slow_request")).to_contain_text(MARKUP)
 
 
-def the_keyboard_reaches_pages_and_themes(console, page):
+def test_the_keyboard_reaches_pages_and_themes(console, page):
     console.open("overview")
     page.get_by_role("link", name="Overview").focus()
     for title in ("Nodes", "Tables", "Statements", "Jobs", "Query"):
@@ -103,7 +104,8 @@ def the_keyboard_reaches_pages_and_themes(console, page):
     expect(page.locator("textarea")).to_be_focused()
 
 
-def healthy_needs_a_complete_report(console, page):
+@pytest.mark.long
+def test_healthy_needs_a_complete_report(console, page):
     finding = {"check_name": "check", "subject": MARKUP, "partition_key": "", "severity": "critical"}
     page.route("**/dygraph.min.js", lambda route: route.fulfill(status=404))
     for findings, warnings, health, text in (([], [], "Healthy", "found nothing"), ([finding], [], "Critical", MARKUP),
@@ -117,7 +119,8 @@ def healthy_needs_a_complete_report(console, page):
     expect(console.card("Latency")).to_contain_text("dygraphs is missing")
 
 
-def a_refresh_of_1000_mocked_tables_keeps_focus_selection_and_scroll(console, page):
+@pytest.mark.long
+def test_a_refresh_of_1000_mocked_tables_keeps_focus_selection_and_scroll(console, page):
     tables = [{"keyspace_name": "big", "table_name": f"t{n}", "sstables": 2 * n} for n in range(1000)]
     console.mock_view("table_status", tables)
     console.open("tables")
@@ -137,7 +140,7 @@ def a_refresh_of_1000_mocked_tables_keeps_focus_selection_and_scroll(console, pa
     assert not any("findings" in statement for statement in console.statements), "a hidden page was polled"
 
 
-def the_ring_fits_100_mocked_nodes(console, page):
+def test_the_ring_fits_100_mocked_nodes(console, page):
     tokens = random.Random(1)
     nodes = [{"host_id": str(n), "address": f"192.0.2.{n}:7000", "datacenter": f"dc{n % 2}", "rack": f"r{n % 3}",
               "state": "NORMAL", "up": n != 8, "responded": n != 8, "owns": 0.06, "load_bytes": 2**37,
@@ -151,8 +154,3 @@ def the_ring_fits_100_mocked_nodes(console, page):
     console.check_layout("nodes-100")
     page.get_by_label("Filter nodes").fill("down")
     expect(page.locator("tbody tr")).to_contain_text("192.0.2.8:")
-
-
-QUICK = [every_page_shows_the_cluster, the_keyboard_reaches_pages_and_themes, the_ring_fits_100_mocked_nodes,
-         a_mocked_running_read_can_be_cancelled, the_roles_of_mocked_statements_stay_text, a_mocked_failing_job_comes_first]
-LONG = [healthy_needs_a_complete_report, a_refresh_of_1000_mocked_tables_keeps_focus_selection_and_scroll]

@@ -2,17 +2,15 @@
 import math
 import time
 
-from fixture import MARKUP
-from harness import Cluster, wait_for
+import pytest
+from console.fixture import choose_range
+from harness import eventually
+from harness.browser import MARKUP
 from playwright.sync_api import expect
 
 
 def timestamp(seconds):
     return time.strftime("%Y-%m-%d %H:%M:%S.000Z", time.gmtime(seconds))
-
-
-def choose_range(page, name):
-    page.get_by_label("Last", exact=True).select_option(name)
 
 
 def wait_for_strokes(page, color, count):
@@ -28,10 +26,10 @@ def wait_for_strokes(page, color, count):
             if (data[i + 3] > 200 && wanted.every((value, c) => Math.abs(data[i + c] - value) < 20)) columns.add(i / 4 % width);
         return [...columns].filter(x => !columns.has(x - 1)).length;
     }"""
-    wait_for(f"{count} shapes in {color}", lambda: page.evaluate(probe, color) == count, seconds=30)
+    eventually(lambda: page.evaluate(probe, color) == count, seconds=30)
 
 
-def two_mocked_days_show_gaps_and_a_crash_among_600_events(console, page):
+def test_two_mocked_days_show_gaps_and_a_crash_among_600_events(console, page):
     now = int(time.time()) // 300 * 300
     console.mock_view("metrics_history_48h", [
         {"timestamp": timestamp(now - 300 * age), "reads_per_second": 900 + 500 * math.sin(age / 46), "writes_per_second": 300,
@@ -57,7 +55,7 @@ def two_mocked_days_show_gaps_and_a_crash_among_600_events(console, page):
     wait_for_strokes(page, "critical", 0)
 
 
-def the_overview_works_without_its_optional_views(console, page):
+def test_the_overview_works_without_its_optional_views(console, page):
     def refuse(route):
         if route.request.post_data_json["query"].endswith(("events", "failures", "_48h")):
             return route.fulfill(status=status, json={"error": "refused"})
@@ -76,9 +74,10 @@ def the_overview_works_without_its_optional_views(console, page):
         expect(page.get_by_role("alert")).to_have_count(0)
 
 
-def failures_and_changes_are_listed(console, page):
+@pytest.mark.long
+def test_failures_and_changes_are_listed(console, page):
     cluster = console.cluster
-    cluster.cql(f'SELECT "{MARKUP}" FROM shop.orders', fails=True)
+    cluster.cql(f'SELECT "{MARKUP}" FROM shop.orders', code=1)
     cluster.tool("settings", "set", "hints_window=2h")
     console.open("overview")
     page.get_by_label("Filter failures").fill("invalid")
@@ -89,26 +88,19 @@ def failures_and_changes_are_listed(console, page):
     expect(console.card("Events")).to_contain_text("shop")
 
 
-def the_charts_survive_a_restart(console, page):
-    node = Cluster(console.cluster.directory / "restarted", console.cluster.prefix, 1, "--shards", "1")
-    node.address = lambda _=1: console.cluster.address(14)
-    with node:
-        console.open("overview", role=None, host=node.address())
-        wait_for_strokes(page, "color2", 1)
-        node.nodes[1].terminate()
-        assert node.nodes[1].wait(60) == 0
-        stopped_in = time.time() // 5
-        wait_for("a missed sample", lambda: time.time() // 5 > stopped_in)
-        node.start(1)
-        node.wait_up()
-        page.reload()
-        wait_for_strokes(page, "color2", 2)
-        node.kill(1)
-        node.start(1)
-        expect(console.card("Events").locator(".legend > span")).to_contain_text(["Start 3", "Stop 1", "Crash 1"])
-        wait_for_strokes(page, "critical", 1)
-        console.check_layout("overview-restarted")
-
-
-QUICK = [two_mocked_days_show_gaps_and_a_crash_among_600_events, the_overview_works_without_its_optional_views]
-LONG = [failures_and_changes_are_listed, the_charts_survive_a_restart]
+@pytest.mark.long
+def test_the_charts_survive_a_restart(console, page, cluster):
+    (node,) = cluster.start(1, shards=1)
+    console.open("overview", role=None, host=node.address)
+    wait_for_strokes(page, "color2", 1)
+    node.stop()
+    stopped_in = time.time() // 5
+    eventually(lambda: time.time() // 5 > stopped_in)  # A sample is missed.
+    cluster.start()
+    page.reload()
+    wait_for_strokes(page, "color2", 2)
+    node.kill()
+    node.start()
+    expect(console.card("Events").locator(".legend > span")).to_contain_text(["Start 3", "Stop 1", "Crash 1"])
+    wait_for_strokes(page, "critical", 1)
+    console.check_layout("overview-restarted")
