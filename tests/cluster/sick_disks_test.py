@@ -1,10 +1,7 @@
-#!/usr/bin/env python3
-"""The disk of one of three real nodes hangs, fails or crawls under load. The last line counts the checks.
-
-    tests/cluster/sick_disks [hanging] [failed] [crawling]     default: all three
+"""The disk of one of three real nodes hangs, fails or crawls under load.
 
 It needs root, loop devices and a C compiler, and an idle machine to compare latencies. The third node has a file system of its own, in a
-private mount namespace. THOLOS_BIN names the programs' directory (build/bin).
+private mount namespace.
 """
 import contextlib
 import os
@@ -12,23 +9,17 @@ import resource
 import socket
 import statistics
 import subprocess
-import sys
 import time
-from collections.abc import Callable, Iterator
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # The children only exec.
+import grpc
+import pytest
+import tholos
+from doctor.operated_cluster import OperatedCluster
+from harness import Load, eventually
+from tholos.v1 import tholos_pb2, tholos_pb2_grpc
 
-from health_cluster import ROOT, HealthCluster, Load, Node, eventually, get, metric, run, stop  # noqa: E402
-
-sys.path += [str(ROOT / "tests/power"), str(ROOT / "client/python")]
-
-import grpc  # noqa: E402
-import machine  # noqa: E402
-import tholos  # noqa: E402
-from tholos.v1 import tholos_pb2, tholos_pb2_grpc  # noqa: E402
-
+pytestmark = pytest.mark.long
 # Requests that begin this long after a fault must not notice it.
 GRACE_SECONDS = 10
 MEASURED_SECONDS = 15
@@ -63,44 +54,44 @@ ssize_t pwritev64v2(int, const struct iovec*, int, off64_t, int) __attribute__((
 
 
 @contextlib.contextmanager
-def frozen(mount_point: Path) -> Iterator[None]:
+def frozen(mount_point):
     """Another process thaws the file system when its input closes, so also if this one is killed."""
     if not mount_point.is_mount():
         raise OSError(f"{mount_point} is not a mount point, so the host's file system would freeze")
     with subprocess.Popen(["sh", "-c", 'read line; fsfreeze -u "$0"', mount_point], stdin=subprocess.PIPE, start_new_session=True):
-        machine.run("fsfreeze", "-f", mount_point)
+        subprocess.run(["fsfreeze", "-f", mount_point], check=True)
         yield
 
 
-def sleep_until(deadline: float) -> None:
+def sleep_until(deadline):
     time.sleep(max(0, deadline - time.monotonic()))
 
 
-def steps_of(client: str, write: Callable[[list[str]], object], read: Callable[[list[str]], object]) -> dict[str, Callable[[int], object]]:
+def steps_of(client, write, read):
     """The reader reads the last acknowledged row, which a sick replica lacks."""
     newest = [f"{client} first"]
     write(newest)
 
-    def write_next(number: int) -> None:
+    def write_next(number):
         write([f"{client} {number}"])
         newest[0] = f"{client} {number}"
 
-    def read_newest(_: int) -> None:
+    def read_newest(_):
         assert list(read(newest.copy())), "an acknowledged row is missing"
     return {f"{client} write": write_next, f"{client} read": read_newest}
 
 
-def driver_steps(cluster: HealthCluster) -> dict[str, Callable[[int], object]]:
+def driver_steps(cluster):
     session = cluster.stock_session()
     insert, select = session.prepare(INSERT), session.prepare(SELECT)
     return steps_of("driver", lambda key: session.execute(insert, key), lambda key: session.execute(select, key))
 
 
 @contextlib.contextmanager
-def load_of_both_clients(cluster: HealthCluster) -> Iterator[Load]:
+def load_of_both_clients(cluster):
     """At the end, it checks that the table has all acknowledged rows."""
     cluster.cql("TRUNCATE k.t")
-    with tholos.connect(*cluster.addresses[:3], consistency="QUORUM") as client:
+    with tholos.connect(*cluster.addresses, consistency="QUORUM") as client:
         steps = steps_of("tholos", lambda key: client.execute(INSERT, key), lambda key: client.execute(SELECT, key))
         with Load(steps | driver_steps(cluster), pause_seconds=0.02) as load:
             eventually(lambda: len(load.requests) > 200)
@@ -114,16 +105,16 @@ def load_of_both_clients(cluster: HealthCluster) -> Iterator[Load]:
               f"the longest took {max(each.seconds for each in requests):.2f} s")
 
 
-def acknowledged_keys(load: Load) -> set[str]:
+def acknowledged_keys(load):
     return {f"{client} {number}" for client in ("driver", "tholos") for number in load.acknowledged(f"{client} write")}
 
 
-def takes_drivers(node: Node) -> bool:
+def takes_drivers(node):
     with socket.socket() as probe:
         return probe.connect_ex((node.address, 9042)) == 0
 
 
-def grpc_refusal(node: Node) -> str:
+def grpc_refusal(node):
     with grpc.insecure_channel(f"{node.address}:9043", [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]) as channel:
         try:
             tholos_pb2_grpc.TholosStub(channel).Execute(tholos_pb2.ExecuteRequest(query="SELECT v FROM k.t WHERE k = 'a'"), timeout=10)
@@ -132,50 +123,57 @@ def grpc_refusal(node: Node) -> str:
     return ""
 
 
-def assert_withdrawn(cluster: HealthCluster, since: float, state: int, reason: str) -> None:
+def assert_withdrawn(cluster, since, state, reason):
     *healthy, sick = cluster.nodes
-    eventually(lambda: get(sick, "/readyz"), lambda page: page[0] == 503 and "withdrawn" in page[1])
+    eventually(lambda: sick.http("/readyz"), lambda page: page[0] == 503 and "withdrawn" in page[1])
     seconds = time.monotonic() - since
     print(f"withdrawn after {seconds:.1f} s")
     assert seconds < GRACE_SECONDS
     sleep_until(since + GRACE_SECONDS)
-    assert (metric(sick, "tholos_disk_state"), metric(sick, "tholos_node_withdrawn")) == (state, 1)
+    assert (sick.metric("tholos_disk_state"), sick.metric("tholos_node_withdrawn")) == (state, 1)
     assert not takes_drivers(sick)
     assert "withdrawn" in (refusal := grpc_refusal(sick)), refusal
     for node in cluster.nodes:
-        status = cluster.on(node, "status")
+        status = cluster.tool("status", on=node, warnings=True)
         assert f"Node {sick.address}:9043: {reason}, so it has withdrawn" in status and status.count("\nUN ") == 2, status
     assert reason in cluster.reported("disk_sick", "critical", sick.address)["evidence"]
     for node in healthy:
-        assert get(node, "/readyz")[0] == 200
-        assert reason in cluster.on(node, "can-stop", code=1)
+        assert node.http("/readyz")[0] == 200
+        assert reason in cluster.tool("can-stop", on=node, code=1)
 
 
-def await_return(cluster: HealthCluster) -> float:
+def await_return(cluster):
     """Returns the seconds until the node was ready."""
     sick, began = cluster.nodes[2], time.monotonic()
-    eventually(lambda: get(sick, "/readyz"), lambda page: page[0] == 200)
+    eventually(lambda: sick.http("/readyz"), lambda page: page[0] == 200)
     seconds = time.monotonic() - began
     print(f"ready {seconds:.1f} s after the end of the fault")
-    assert takes_drivers(sick) and not grpc_refusal(sick) and metric(sick, "tholos_node_withdrawn") == 0
+    assert takes_drivers(sick) and not grpc_refusal(sick) and sick.metric("tholos_node_withdrawn") == 0
     cluster.cql("CONSISTENCY ALL; INSERT INTO k.t (k) VALUES ('back')")
     cluster.wait_up()
-    eventually(lambda: metric(sick, "tholos_disk_state") == HEALTHY)
+    eventually(lambda: sick.metric("tholos_disk_state") == HEALTHY)
     cluster.gone("disk_sick")
     return seconds
 
 
-def the_nodes_start(cluster: HealthCluster) -> None:
-    sick, image = cluster.nodes[2], cluster.directory / "image"
-    machine.run("mkfs.ext4", "-q", image, "1G")
-    machine.run("mount", "-o", "loop", image, sick.data)
-    cluster.callback(machine.run, "umount", "--lazy", sick.data)
-    cluster.start()
-    cluster.tool("tasks", "--wait")
-    cluster.create_table(3)
+@pytest.fixture(scope="module")
+def cluster():
+    os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # The children only exec.
+    os.unshare(os.CLONE_NEWNS)
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    with OperatedCluster(rack="a", balance_after=0, memory="512MiB") as cluster:
+        *_, sick = [cluster.add() for _ in range(3)]
+        image = cluster.directory / "image"
+        subprocess.run(["mkfs.ext4", "-q", image, "1G"], check=True)
+        subprocess.run(["mount", "-o", "loop", image, sick.data], check=True)
+        cluster.callback(subprocess.run, ["umount", "--lazy", sick.data], check=True)
+        cluster.start()
+        cluster.tool("tasks", "--wait")
+        cluster.create_table(3)
+        yield cluster
 
 
-def a_node_with_a_hanging_disk_withdraws_and_returns(cluster: HealthCluster) -> None:
+def test_a_node_with_a_hanging_disk_withdraws_and_returns(cluster):
     with load_of_both_clients(cluster) as load:
         with frozen(cluster.nodes[2].data):
             began = time.monotonic()
@@ -186,11 +184,11 @@ def a_node_with_a_hanging_disk_withdraws_and_returns(cluster: HealthCluster) -> 
     load.assert_no_failure(since=began + GRACE_SECONDS)
 
 
-def a_node_with_a_failed_commit_log_restarts_itself(cluster: HealthCluster) -> None:
+def test_a_node_with_a_failed_commit_log_restarts_itself(cluster):
     *healthy, sick = cluster.nodes
     pid = sick.process.pid
 
-    def names() -> list[str]:
+    def names():
         return [Path(f"/proc/{pid}/{file}").read_text() for file in ("comm", "cmdline")]
     names_before, limits = names(), resource.prlimit(pid, resource.RLIMIT_FSIZE)
     with load_of_both_clients(cluster) as load:
@@ -205,15 +203,15 @@ def a_node_with_a_failed_commit_log_restarts_itself(cluster: HealthCluster) -> N
         resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
         assert RESTART_SECONDS - 1 < await_return(cluster) < RESTART_SECONDS + 30
     load.assert_no_failure(since=began + GRACE_SECONDS)
-    assert "restarts to recover its commit log" in (sick.directory / "log").read_text()
+    assert "restarts to recover its commit log" in sick.log()
     assert sick.process.poll() is None and names() == names_before, names()
     for node in healthy:
-        stop(node)
-    assert "(100 rows" in (rows := cluster.on(sick, "cql", "-e", "CONSISTENCY ONE; SELECT k FROM k.own")), rows
+        node.stop()
+    assert "(100 rows" in (rows := cluster.tool("cql", "-e", "CONSISTENCY ONE; SELECT k FROM k.own", on=sick, warnings=True)), rows
     cluster.start()
 
 
-def p99_after_grace(load: Load) -> dict[str, float]:
+def p99_after_grace(load):
     """Ends the load, and returns the milliseconds for each kind of request."""
     since = time.monotonic() + GRACE_SECONDS
     sleep_until(since + MEASURED_SECONDS)
@@ -223,20 +221,20 @@ def p99_after_grace(load: Load) -> dict[str, float]:
                                               n=100, method="inclusive")[-1] for kind in ("driver write", "driver read")}
 
 
-def a_crawling_disk_at_most_doubles_the_p99_of_a_dead_node(cluster: HealthCluster) -> None:
+def test_a_crawling_disk_at_most_doubles_the_p99_of_a_dead_node(cluster):
     sick, library, delay = cluster.nodes[2], cluster.directory / "sync_delay.so", cluster.directory / "sync_delay"
     subprocess.run(["cc", "-shared", "-fPIC", "-o", library, "-x", "c", "-"], input=SYNC_DELAY_SOURCE, text=True, check=True)
     delay.touch()
-    stop(sick)
+    sick.stop()
     sick.env = {"LD_PRELOAD": library, "SYNC_DELAY": delay, "THOLOS_NO_IO_URING": "1"}
     cluster.start()
     steps = driver_steps(cluster)
     with Load(steps, pause_seconds=0.002) as load:
         time.sleep(6)  # The metric is the median of five probes, one a second.
-        before = int(metric(sick, "tholos_disk_sync_microseconds"))
+        before = int(sick.metric("tholos_disk_sync_microseconds"))
         os.truncate(delay, SLOWDOWN * before)
         crawling = p99_after_grace(load)
-    after, state = metric(sick, "tholos_disk_sync_microseconds"), metric(sick, "tholos_disk_state")
+    after, state = sick.metric("tholos_disk_sync_microseconds"), sick.metric("tholos_disk_state")
     print(f"a sync took {before / 1000:.2f} ms before, and takes {after / 1000:.2f} ms now")
     assert after >= SLOWDOWN * before > 0 and state == SLOW, state
     assert "its disk is slow" in cluster.reported("disk_sick", "notice", sick.address)["evidence"]
@@ -246,20 +244,3 @@ def a_crawling_disk_at_most_doubles_the_p99_of_a_dead_node(cluster: HealthCluste
     for kind in dead:
         print(f"p99 of a {kind}: {crawling[kind]:.2f} ms with the disk crawling, {dead[kind]:.2f} ms with its node dead")
     assert all(crawling[kind] <= 2 * dead[kind] for kind in dead)
-
-
-def main() -> None:
-    checks = {"hanging": a_node_with_a_hanging_disk_withdraws_and_returns, "failed": a_node_with_a_failed_commit_log_restarts_itself,
-              "crawling": a_crawling_disk_at_most_doubles_the_p99_of_a_dead_node}
-    chosen = set(sys.argv[1:] or checks)
-    if chosen - checks.keys():
-        sys.exit(__doc__)
-    if not os.environ.get("THOLOS_SICK_DISKS_UNSHARED"):
-        if reason := machine.missing_requirement("ext4"):
-            sys.exit(f"tests/cluster/sick_disks cannot run: {reason}")
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "THOLOS_SICK_DISKS_UNSHARED": "1"})
-    run([the_nodes_start, *(check for name, check in checks.items() if name in chosen)], HealthCluster(2))
-
-
-if __name__ == "__main__":
-    main()
