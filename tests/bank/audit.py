@@ -5,7 +5,7 @@ import time
 from collections import Counter
 from dataclasses import dataclass
 
-from workload import ACCOUNTS, OPENING_BALANCE, TABLE_OF, TEMPLATES
+from bank.workload import ACCOUNTS, OPENING_BALANCE, TABLE_OF, TEMPLATES
 
 # How often an operation with each outcome may have been applied.
 ALLOWED = {"success": (1,), "false": (0,), "refused": (0,), "unknown": (0, 1)}
@@ -85,16 +85,6 @@ def missing_outcomes(operations):
     if 2 * sum(after_alter) < len(after_alter):
         missing.append("most operations failed in the phase schema")
     return missing
-
-
-def checks(operations, ledger):
-    """Yields each check's name and its violations."""
-    for client, own in grouped(operations, "client"):
-        yield f"{client}: a success counts exactly once", miscounted(own, ledger, "success")
-        yield f"{client}: 'not applied' never counts", miscounted(own, ledger, "false", "refused")
-        yield f"{client}: an unknown outcome counts at most once", miscounted(own, ledger, "unknown")
-        yield f"{client}: the run is not vacuous", missing_outcomes(own)
-    yield "the balances match the receipts", wrong_balances(operations, ledger)
 
 
 def print_figures(operations, ledger):

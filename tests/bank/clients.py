@@ -16,7 +16,7 @@ import sys
 import threading
 from concurrent.futures import Future
 
-from harness import ROOT
+from harness import PATIENCE_SECONDS, ROOT
 
 HERE, DRIVERS = ROOT / "tests/bank", ROOT / "build/drivers"
 COMMANDS = {
@@ -25,7 +25,6 @@ COMMANDS = {
     "java": ["java", "-XX:TieredStopAtLevel=1", "-cp", DRIVERS / "java/target/dependency/*", HERE / "JavaClient.java"],
     "grpc": [sys.executable, "-B", HERE / "grpc_client.py"],
 }
-PATIENCE_SECONDS = 120
 
 
 def install():

@@ -4,37 +4,21 @@ import random
 import time
 from collections import Counter
 
-import harness
-from clients import PATIENCE_SECONDS
-from workload import repeating
+from bank.workload import repeating
 
 # Drivers wait a few seconds before they use a node that has come up.
 RECONNECT_SECONDS = 3
 
 
-class Cluster(harness.Cluster):
-    """Three nodes with the smallest client_memory. Node 1 is the seed, and never leaves."""
-
-    def __init__(self, directory, prefix):
-        super().__init__(directory, prefix, 3, "--shards", "2", "--set", "memory=512MiB",
-                         "--set", "client_memory=32MiB", "--set", "balance_after=0")
-
-    def wait_up(self):
-        for number in self.nodes:
-            harness.tool("--host", self.address(number), "status", "--wait-up", str(len(self.nodes)),
-                         "--timeout", str(PATIENCE_SECONDS))
-
-    def requests_short_of_memory(self):
-        """Counts the drivers' requests that waited for client_memory or were refused for lack of it."""
-        return sum(int(float(line.split()[-1])) for number in self.nodes
-                   for line in harness.tool("--host", self.address(number), "metrics").splitlines()
-                   if line.startswith(("tholos_native_waits_total", "tholos_native_overloaded_total")))
+def requests_short_of_memory(cluster):
+    """Counts the drivers' requests that waited for client_memory or were refused for lack of it."""
+    return sum(int(node.metric(f"tholos_native_{name}_total")) for node in cluster.running() for name in ("waits", "overloaded"))
 
 
 class Schedule:
     def __init__(self, cluster, bank, seed):
         self.cluster, self.bank, self.random = cluster, bank, random.Random(seed)
-        self.new_nodes, self.new_columns = itertools.count(cluster.size + 1), itertools.count()
+        self.new_columns = itertools.count()
         self.bursting_clients = itertools.cycle(bank.clients)
         self.counts = Counter(dict.fromkeys(["columns added", "bursts", "requests short of memory", "restarts", "joins",
                                              "decommissions", "kills"], 0))
@@ -83,43 +67,42 @@ class Schedule:
         self.counts["bursts"] += 1
 
     def exhaust_memory(self):
-        before = self.cluster.requests_short_of_memory()
+        before = requests_short_of_memory(self.cluster)
         for _ in self.bank.clients:
             self.burst()
-        self.counts["requests short of memory"] += self.cluster.requests_short_of_memory() - before
+        self.counts["requests short of memory"] += requests_short_of_memory(self.cluster) - before
 
     def restart(self):
-        number = self.random.choice(sorted(self.cluster.nodes))
-        self._record("restarts", number)
-        self.cluster.stop(number)
-        self._start(number)
+        node = self.random.choice(self.cluster.running())
+        self._record("restarts", node)
+        node.stop()
+        self._start(node)
 
     def kill(self):
-        number = self.random.choice(sorted(self.cluster.nodes))
-        self._record("kills", number)
-        self.cluster.kill(number)
+        node = self.random.choice(self.cluster.running())
+        self._record("kills", node)
+        node.kill()
         time.sleep(self.random.uniform(0, 2))
-        self._start(number)
+        self._start(node)
 
     def join(self):
-        number = next(self.new_nodes)
-        self._record("joins", number)
-        self._start(number)
+        node = self.cluster.add()
+        self._record("joins", node)
+        self._start(node)
         self.cluster.tool("tasks", "--wait")
 
     def decommission(self):
-        number = self.random.choice(sorted(self.cluster.nodes)[1:])
-        self._record("decommissions", number)
-        self.cluster.tool("decommission", self.cluster.address(number))
-        code = self.cluster.nodes[number].wait(PATIENCE_SECONDS)
-        del self.cluster.nodes[number]
-        assert code == 0, f"node {number} ended with {code}:\n{self.cluster.end_of_log(number)}"
+        node = self.random.choice(self.cluster.running()[1:])  # The first node is the seed, and never leaves.
+        self._record("decommissions", node)
+        self.cluster.tool("decommission", node.address)
+        code = node.wait()
+        assert code == 0, f"{node} ended with {code}:\n{node.log()[-3000:]}"
 
-    def _start(self, number):
-        self.cluster.start(number)
+    def _start(self, node):
+        node.start()
         self.cluster.wait_up()
         time.sleep(RECONNECT_SECONDS)
 
-    def _record(self, kind, number):
+    def _record(self, kind, node):
         self.counts[kind] += 1
-        print(time.strftime("%T"), f"  {kind.removesuffix('s')} of node {number}", flush=True)
+        print(time.strftime("%T"), f"  {kind.removesuffix('s')} of {node}", flush=True)

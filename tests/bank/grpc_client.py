@@ -2,11 +2,8 @@
 import functools
 import sys
 import threading
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "watch"))
-
-from harness import PATIENCE_SECONDS, Client, api, grpc  # noqa: E402
+from harness.grpc_api import DEADLINE_SECONDS, Client, api, grpc
 
 Code = grpc.StatusCode
 REFUSALS = (Code.UNAVAILABLE, Code.RESOURCE_EXHAUSTED, Code.INVALID_ARGUMENT, Code.NOT_FOUND)
@@ -22,13 +19,13 @@ class Connection(Client):
     prepared = {}  # All connections share the ids, as in a driver.
 
     def prepare_statement(self, query):
-        self.prepared[query] = self._prepare(api.PrepareRequest(query=query), timeout=PATIENCE_SECONDS)
+        self.prepared[query] = self._prepare(api.PrepareRequest(query=query), timeout=DEADLINE_SECONDS)
 
     def execute_prepared(self, query, values):
         def attempt():
             statement = self.prepared[query]
             return self._execute(api.ExecuteRequest(prepared_id=statement.id, result_id=statement.result_id,
-                                                    values=values), timeout=PATIENCE_SECONDS)
+                                                    values=values), timeout=DEADLINE_SECONDS)
         try:
             return attempt()
         except grpc.RpcError as error:

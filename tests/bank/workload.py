@@ -10,8 +10,6 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
-from harness import REPLICATION
-
 ACCOUNTS, OPENING_BALANCE = 1000, 100
 # The documents with the lowest ids are large. A transaction can select at most 1 MiB.
 DOCUMENTS, LARGE_DOCUMENTS, LARGE_BYTES = 500, 40, 900_000
@@ -54,7 +52,8 @@ class Operation:
 
 
 def create_tables(cluster):
-    cluster.cql(f"""CREATE KEYSPACE bank WITH {REPLICATION};
+    cluster.create_keyspace("bank", 3)
+    cluster.cql("""
         CREATE TABLE bank.accounts (id int PRIMARY KEY, balance int);
         CREATE TABLE bank.documents (id int PRIMARY KEY, content blob);
         CREATE TABLE bank.receipts (id int PRIMARY KEY, marks list<int>);
@@ -135,4 +134,4 @@ class Bank:
         return operation
 
     def _any_node(self):
-        return self.cluster.address(self.random.choice(list(self.cluster.nodes)))
+        return self.random.choice(self.cluster.running()).address

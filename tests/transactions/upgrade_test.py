@@ -1,30 +1,20 @@
-#!/usr/bin/env python3
-"""Transfers, audits and watches go on during a rolling upgrade from release 0.6. The last line counts the checks.
-
-THOLOS_BIN names the directory of the new programs (build/bin).
-"""
+"""Transfers, audits and watches go on during a rolling upgrade from release 0.6."""
 import collections
 import concurrent.futures
 import contextlib
 import itertools
 import random
-import signal
-import subprocess
-import sys
-import tempfile
 import threading
 import time
 import uuid
-from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "watch"))
+import pytest
+from harness import BIN, Cluster, Node, eventually, released
+from harness.grpc_api import Client, api, grpc, ints_of
 
-from harness import BIN, REPLICATION, ROOT, Client, Cluster, api, backup, grpc, ints_of, run_checks, tool, wait_for  # noqa: E402
+pytestmark = [pytest.mark.long, pytest.mark.story]
 
 RELEASE, NEW_LEVEL = "07fc238", 14
-PREFIX = "127.0.239"
-NODES = 1, 2, 3
 # Money moves only within a group of accounts. Each account is a partition.
 GROUPS = [range(first, first + 5) for first in range(0, 200, 5)]
 OPENING_BALANCE = 1000
@@ -58,7 +48,7 @@ class Bank(contextlib.ExitStack):
     def __init__(self, cluster):
         super().__init__()
         self.cluster = cluster
-        self.clients = {node: self.enter_context(Client(cluster.address(node))) for node in NODES}
+        self.clients = {node: self.enter_context(Client(node.address)) for node in self.cluster.nodes}
         self.numbers, self.sent, self.acknowledged = itertools.count(), {}, set()
         # A later change of an account would hide a lost one. The ledger's rows are written once, so there it shows.
         self.mirrors = {"accounts": {}, "ledger": {}}
@@ -72,7 +62,7 @@ class Bank(contextlib.ExitStack):
     def start(self):
         self.watchers = [self.pool.submit(self.keep_mirror, table) for table in self.mirrors]
         self.workers = [self.pool.submit(self.repeat, step, node)
-                        for node in NODES for step in (self.transfer, self.transfer, self.audit)]
+                        for node in self.cluster.nodes for step in (self.transfer, self.transfer, self.audit)]
 
     def stop_transactions(self):
         self.stopping.set()
@@ -93,8 +83,8 @@ class Bank(contextlib.ExitStack):
             self.errors.append(error.code().name)
             time.sleep(0.1)
 
-    def rows(self, query, node=1, **fields):
-        pages = self.clients[node].query(query, consistency=api.CONSISTENCY_QUORUM, **fields)
+    def rows(self, query, node=None, **fields):
+        pages = self.clients[node or self.cluster.nodes[0]].query(query, consistency=api.CONSISTENCY_QUORUM, **fields)
         return [[value.int or int(value.boolean) for value in row.values] for page in pages for row in page.rows.rows]
 
     def transfer(self, first_node):
@@ -102,10 +92,10 @@ class Bank(contextlib.ExitStack):
         number, (payer, *payees) = next(self.numbers), random.sample(some_group(), random.randint(2, 4))
         self.sent[number] = random.randint(1, 1000), payer, payees
         request_id = uuid.uuid4().bytes if number % 2 else b""
-        for node in [first_node, *(node for node in NODES if request_id and node != first_node)]:
+        for node in [first_node, *(node for node in self.cluster.nodes if request_id and node != first_node)]:
             with self.tolerating_outages():
                 result = self.rows(transfer_text(number, *self.sent[number]), node, request_id=request_id)
-                assert result == [[True]], f"node {node} answered transfer {number} with {result}"
+                assert result == [[True]], f"{node} answered transfer {number} with {result}"
                 self.acknowledged.add(number)
                 self.completed.append(("transfer", node))
                 return
@@ -113,21 +103,21 @@ class Bank(contextlib.ExitStack):
     def audit(self, node, group=None):
         group = group or some_group()
         [balances] = self.rows(audit_text(group), node)
-        assert sum(balances) == OPENING_BALANCE * len(group), f"node {node} read {balances} in the accounts {list(group)}"
+        assert sum(balances) == OPENING_BALANCE * len(group), f"{node} read {balances} in the accounts {list(group)}"
         self.completed.append(("audit", node))
 
     def keep_mirror(self, table):
         """Moves to the next node every two seconds, so that each release resumes from the other's cursors."""
         cursor = b""
-        for node in itertools.cycle(NODES):
+        for node in itertools.cycle(self.cluster.nodes):
             if self.closing.is_set():
                 return
             until = time.monotonic() + 2
-            with self.tolerating_outages(), Client(self.cluster.address(node)) as client:
+            with self.tolerating_outages(), Client(node.address) as client:
                 for response in client.watch(f"SELECT * FROM k.{table}", cursor=cursor, snapshot=True, heartbeat_seconds=1):
                     for change in response.changes:
                         if change.kind == api.Change.RESET:
-                            assert not cursor, f"node {node} sent a new snapshot, which would hide lost changes"
+                            assert not cursor, f"{node} sent a new snapshot, which would hide lost changes"
                         else:
                             self.mirrors[table].update([ints_of(change)])
                     cursor = response.cursor or cursor
@@ -146,20 +136,32 @@ class Bank(contextlib.ExitStack):
         def did_enough():
             self.assert_healthy()
             counts = collections.Counter(self.completed[first:])
-            return all(counts[kind, node] >= least for kind, least in PER_STAGE.items() for node in self.cluster.nodes)
-        backup.wait_for("transfers and audits on every running node", did_enough)
+            return all(counts[kind, node] >= least for kind, least in PER_STAGE.items() for node in self.cluster.running())
+        eventually(did_enough)
 
     def upgrade(self, node, end):
         end(node)
         self.run_stage()
-        self.cluster.programs = BIN
-        self.cluster.start_stopped()
-        tool("--host", self.cluster.address(node), "status", "--wait-up", "3", "--restored")
+        node.program = BIN / "tholosd"
+        self.cluster.start()
+        self.cluster.tool("status", "--wait-up", 3, "--restored", on=node)
         self.run_stage()
 
 
-def the_old_release_takes_the_load(bank):
-    bank.cluster.cql(f"CREATE KEYSPACE k WITH {REPLICATION}; CREATE TABLE k.accounts (id int PRIMARY KEY, balance int) WITH cdc = true; "
+@pytest.fixture(scope="module")
+def bank():
+    with Cluster(balance_after=0) as cluster:
+        old = released(RELEASE) / "tholosd"
+        for _ in range(3):
+            cluster.add().program = old
+        cluster.start()
+        with Bank(cluster) as bank:
+            yield bank
+
+
+def test_the_old_release_takes_the_load(bank):
+    bank.cluster.create_keyspace("k", 3)
+    bank.cluster.cql("CREATE TABLE k.accounts (id int PRIMARY KEY, balance int) WITH cdc = true; "
                      "CREATE TABLE k.ledger (id int PRIMARY KEY, amount int) WITH cdc = true")
     for account in itertools.chain(*GROUPS):
         bank.rows(f"INSERT INTO k.accounts (id, balance) VALUES ({account}, {OPENING_BALANCE})")
@@ -167,32 +169,32 @@ def the_old_release_takes_the_load(bank):
     bank.run_stage()
 
 
-def the_first_node_is_upgraded(bank):
-    bank.upgrade(1, bank.cluster.stop)
+def test_the_first_node_is_upgraded(bank):
+    bank.upgrade(bank.cluster.nodes[0], Node.stop)
 
 
-def the_second_node_is_killed_and_upgraded(bank):
-    bank.upgrade(2, bank.cluster.kill)
+def test_the_second_node_is_killed_and_upgraded(bank):
+    bank.upgrade(bank.cluster.nodes[1], Node.kill)
 
 
-def the_mixed_cluster_builds_a_view(bank):
-    bank.clients[1].execute(CREATE_VIEW)
+def test_the_mixed_cluster_builds_a_view(bank):
+    bank.clients[bank.cluster.nodes[0]].execute(CREATE_VIEW)
     bank.run_stage()
 
 
-def the_last_node_is_upgraded(bank):
-    bank.upgrade(3, bank.cluster.stop)
+def test_the_last_node_is_upgraded(bank):
+    bank.upgrade(bank.cluster.nodes[2], Node.stop)
 
 
-def the_load_goes_on_at_the_new_format_level(bank):
-    wait_for("the format level", lambda: f"Format level {NEW_LEVEL} is in force" in tool("--host", bank.cluster.address(3), "upgrade"))
+def test_the_load_goes_on_at_the_new_format_level(bank):
+    eventually(lambda: f"Format level {NEW_LEVEL} is in force" in bank.cluster.tool("upgrade", on=bank.cluster.nodes[2]))
     bank.run_stage()
 
 
-def every_acknowledged_transfer_counts_once(bank):
+def test_every_acknowledged_transfer_counts_once(bank):
     bank.stop_transactions()
     for group in GROUPS:
-        bank.audit(1, group)  # This also completes or aborts the transfers whose outcome is unknown.
+        bank.audit(bank.cluster.nodes[0], group)  # This also completes or aborts the transfers whose outcome is unknown.
     applied = {number for number, in bank.rows("SELECT id FROM k.ledger")}
     assert bank.acknowledged <= applied, f"the ledger lacks {bank.acknowledged - applied}"
     expected = dict.fromkeys(itertools.chain(*GROUPS), OPENING_BALANCE)
@@ -206,30 +208,13 @@ def every_acknowledged_transfer_counts_once(bank):
           f"{len(bank.completed) - len(bank.acknowledged)} audits; errors: {dict(collections.Counter(bank.errors))}")
 
 
-def the_mirrors_equal_the_tables(bank):
+def test_the_mirrors_equal_the_tables(bank):
     tables = {table: dict(bank.rows(f"SELECT * FROM k.{table}")) for table in bank.mirrors}
-    wait_for("the mirrors", lambda: bank.mirrors == tables or any(watcher.done() for watcher in bank.watchers))
+    eventually(lambda: bank.mirrors == tables or any(watcher.done() for watcher in bank.watchers))
     bank.assert_healthy()
 
 
-def the_view_equals_the_ledger(bank):
+def test_the_view_equals_the_ledger(bank):
     ledger = sorted(bank.rows("SELECT id, amount FROM k.ledger"))
-    wait_for("the view", lambda: sorted(bank.rows("SELECT id, amount FROM k.by_amount")) == ledger)
+    eventually(lambda: sorted(bank.rows("SELECT id, amount FROM k.by_amount")) == ledger)
     bank.assert_healthy()
-
-
-def main():
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    old = Path(subprocess.check_output([ROOT / "tests/cluster/released-build", RELEASE], text=True).strip())
-    with (tempfile.TemporaryDirectory() as work,
-          Cluster(Path(work) / "nodes", PREFIX, len(NODES), "--shards", "2", "--set", "balance_after=0", programs=old) as cluster,
-          Bank(cluster) as bank):
-        cluster.start_stopped()
-        run_checks([the_old_release_takes_the_load, the_first_node_is_upgraded, the_second_node_is_killed_and_upgraded,
-                    the_mixed_cluster_builds_a_view, the_last_node_is_upgraded, the_load_goes_on_at_the_new_format_level,
-                    every_acknowledged_transfer_counts_once, the_mirrors_equal_the_tables, the_view_equals_the_ledger],
-                   bank, stop_at_failure=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares materialized views on a Tholos node and a real Cassandra node.
 
   statements  Each line of differ-statements gives the same rows or class of error, or the difference that it names.
@@ -7,25 +6,28 @@
 
 The table is the judge. The rows that pass a view's filter are copied from it to a plain table with the view's key, and
 Tholos's view must answer each query like that copy. Cassandra's view may answer differently only if it disagrees with
-Cassandra's own table. THOLOS_BIN names the programs' directory (build/bin).
+Cassandra's own table. THOLOS_SEEDS (20) histories begin with THOLOS_SEED. A failed one prints its statements.
 """
-import argparse
+import contextlib
+import os
 import re
-import signal
-import subprocess
-import sys
-import tempfile
+import runpy
 import time
 from collections import Counter
 from collections.abc import Iterator
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cassandra"))
+import pytest
+from harness import ROOT, SEED, Cluster, Network, eventually
 
-from harness import Cassandra, Connection, CqlError, Rows, cassandra, tholos, tholosd  # noqa: E402
-from histories import History, type_statements  # noqa: E402
+pytestmark = pytest.mark.long
 
+# These modules cannot be imported, because the stock driver has the name of their directory.
+Connection, CqlError, Rows, cassandra = map(runpy.run_path(ROOT / "tests/cassandra/harness.py").get,
+                                            ("Connection", "CqlError", "Rows", "cassandra"))
+History, type_statements = map(runpy.run_path(ROOT / "tests/cassandra/histories.py").get, ("History", "type_statements"))
+
+SEEDS = range(SEED, SEED + int(os.environ.get("THOLOS_SEEDS", 20)))
+JMX_PORT = 17236  # for Cassandra's nodetool
 ERRORS = {0: "ServerError", 0x2000: "Syntax", 0x2100: "Unauthorized", 0x2200: "Invalid", 0x2300: "Configuration",
           0x2400: "AlreadyExists"}
 MACROS = {"$CREATE": "CREATE MATERIALIZED VIEW v AS SELECT",
@@ -33,7 +35,6 @@ MACROS = {"$CREATE": "CREATE MATERIALIZED VIEW v AS SELECT",
 EMPTY = {"''", "0x", "blobAsInt(0x)"}
 WRITES_PER_ROUND = 30
 SECONDS_AFTER_ROUNDS = (0, 1, 100, 4000)  # The short TTLs are 60 and 3,600 seconds.
-PATIENCE_SECONDS = 60
 totals: Counter[str] = Counter()
 
 
@@ -60,11 +61,9 @@ class Server:
         return rows
 
     def await_views(self) -> None:
-        deadline, where = time.monotonic() + PATIENCE_SECONDS, f"WHERE keyspace_name = '{self.keyspace}'"
+        where = f"WHERE keyspace_name = '{self.keyspace}'"
         for (name,) in self.run(f"SELECT view_name FROM system_schema.views {where}"):
-            while not self.run(f"SELECT * FROM system.built_views {where} AND view_name = '{name.decode()}'"):
-                assert time.monotonic() < deadline, f"{self.cql.socket.getpeername()[0]} does not build {name}"
-                time.sleep(0.02)
+            eventually(lambda name=name: self.run(f"SELECT * FROM system.built_views {where} AND view_name = '{name.decode()}'"))
 
     def definition(self, view: str) -> dict[str, Rows | str]:
         where = f"WHERE keyspace_name = '{self.keyspace}'"
@@ -80,17 +79,6 @@ def require_same(what: str, got: Rows | str, expected: Rows | str) -> None:
         what += f"\n  {len(got)} rows, expected {len(expected)}; row {at}:"
         got, expected = got[at:at + 1], expected[at:at + 1]
     assert got == expected, f"{what}\n  got      {got!r:.900}\n  expected {expected!r:.900}"
-
-
-def count(title: str, check, *arguments) -> bool:
-    try:
-        check(*arguments)
-    except (AssertionError, CqlError, subprocess.CalledProcessError) as error:
-        print(f"not ok {title}: {error}", flush=True)
-        totals["failed"] += 1
-        return False
-    totals["passed"] += 1
-    return True
 
 
 def outcome(server: Server, statement: str) -> dict[str, Rows | str]:
@@ -266,10 +254,9 @@ def check_view(ours: Server, theirs: Server, view: View) -> None:
                        "different answers that the table explains": answer != their_answer})
 
 
-def check_history(ours: Server, theirs: Server, table: Table, verbose: bool) -> None:
+def check_history(ours: Server, theirs: Server, table: Table) -> None:
     def on_both(statement: str) -> None:
-        if verbose:
-            print(f"{statement}; -- at {ours.now}")
+        print(f"{statement}; -- at {ours.now}")
         require_same(statement, ours.run(statement), theirs.run(statement))
 
     ours.now = theirs.now = int(time.time())
@@ -294,64 +281,51 @@ def check_history(ours: Server, theirs: Server, table: Table, verbose: bool) -> 
             check_view(ours, theirs, view)
 
 
-def check_import(address: str, node: Cassandra, theirs: Server, tables: list[Table]) -> None:
-    with tholosd(address), tempfile.TemporaryDirectory() as work:
-        snapshot = Path(work) / theirs.keyspace
-        node.copy_snapshot(theirs.keyspace, snapshot)
-        tholos(address, "import", "--work", Path(work) / "work", snapshot)
-        ours = Server(address, theirs.keyspace)
+@contextlib.contextmanager
+def new_tholos():
+    with Cluster() as cluster:
+        cluster.start(1)
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def rival():
+    """Cassandra's node and its address."""
+    with Network() as network, cassandra(address := network.new_address(), JMX_PORT, "oa", heap="2G") as node:
+        yield node, address
+    print(*(f"{number} {name}" for name, number in totals.items()), sep="\n")
+
+
+def test_statements(rival, node, subtests):
+    servers = [Server(address, "statements") for address in (node.address, rival[1])]
+    for line in (ROOT / "tests/views/differ-statements").read_text().splitlines():
+        if line and not line.startswith("#"):
+            with subtests.test(line):
+                check_statement(servers, line)
+
+
+@pytest.mark.parametrize("seeds", [SEEDS[at:at + 10] for at in range(0, len(SEEDS), 10)], ids=lambda seeds: seeds[0])
+def test_histories_and_their_import(rival, seeds, subtests, tmp_path):
+    """Each keyspace has ten tables, because Cassandra's schema changes slow down with its size."""
+    node, address = rival
+    keyspace, tables = f"seeds_{seeds[0]}", []
+    with new_tholos() as cluster:
+        ours, theirs = Server(cluster.addresses[0], keyspace), Server(address, keyspace)
+        for statement in type_statements():
+            ours.run(statement)
+            theirs.run(statement)
+        for seed in seeds:
+            with subtests.test(seed=seed):
+                check_history(ours, theirs, table := Table(seed))
+                tables.append(table)
+    with subtests.test("import"), new_tholos() as cluster:
+        node.copy_snapshot(keyspace, tmp_path / keyspace)
+        cluster.tool("import", "--work", tmp_path / "work", tmp_path / keyspace)
+        ours = Server(cluster.addresses[0], keyspace)
         ours.await_views()
         for table in tables:
             ours.now = theirs.now = max(table.now, int(time.time()))
             for view in table.views:
                 require_same(f"{view.name} against Cassandra's table", view.contents(ours)[0], view.contents(theirs)[1])
                 require_same(view.name, ours.definition(view.name)["columns"], theirs.definition(view.name)["columns"])
-
-
-def statements(addresses: list[str], _node: Cassandra, _options: argparse.Namespace) -> None:
-    with tholosd(addresses[0]):
-        servers = [Server(address, "statements") for address in addresses]
-        for line in (HERE / "differ-statements").read_text().splitlines():
-            if line and not line.startswith("#"):
-                count(line, check_statement, servers, line)
-
-
-def histories(addresses: list[str], node: Cassandra, options: argparse.Namespace) -> None:
-    """Drops the keyspace after ten tables, because Cassandra's schema changes slow down with its size."""
-    seeds = range(options.first, options.first + options.seeds)
-    for at in range(0, len(seeds), 10):
-        with tholosd(addresses[0]):
-            ours, theirs = (Server(address, f"seeds_{seeds[at]}") for address in addresses)
-            for statement in type_statements():
-                ours.run(statement)
-                theirs.run(statement)
-            tables = [table for table in map(Table, seeds[at:at + 10])
-                      if count(f"seed {table.name[1:]}", check_history, ours, theirs, table, options.verbose)]
-        count(f"import of {theirs.keyspace}", check_import, addresses[0], node, theirs, tables)
-        theirs.run(f"DROP KEYSPACE {theirs.keyspace}")
-
-
-def main() -> int:
-    parts = {"statements": statements, "histories": histories}
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", choices=parts)
-    parser.add_argument("--first", type=int, default=1, help="the first seed")
-    parser.add_argument("--seeds", type=int, default=20)
-    parser.add_argument("--verbose", action="store_true", help="prints the statements of the histories")
-    parser.add_argument("--network", default="127.0.236", help="Tholos listens on .21, and Cassandra on .22")
-    parser.add_argument("--jmx", type=int, default=17236, help="port for Cassandra's nodetool")
-    options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers are stopped
-    addresses = [f"{options.network}.21", f"{options.network}.22"]
-    with cassandra(addresses[1], options.jmx, "oa", heap="2G") as node:
-        for part in [options.only] if options.only else parts:
-            parts[part](addresses, node, options)
-    passed, failed = totals.pop("passed", 0), totals.pop("failed", 0)
-    for name, number in totals.items():
-        print(f"{number} {name}")
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    theirs.run(f"DROP KEYSPACE {keyspace}")

@@ -1,11 +1,4 @@
-#!/usr/bin/env python3
-"""Flink SQL reads what `tholos watch` has written about three real nodes. The last line counts the checks.
-
-    tests/watch/flink [--seed N]
-
-Maven downloads Flink into build/ once. THOLOS_BIN names the programs' directory.
-"""
-import argparse
+"""Flink SQL reads what `tholos watch` has written about three real nodes. Maven downloads Flink into build/ once."""
 import contextlib
 import hashlib
 import json
@@ -14,14 +7,15 @@ import select
 import shutil
 import signal
 import subprocess
-import sys
 import uuid
 from datetime import datetime
 from decimal import Decimal
 
-sys.dont_write_bytecode = True
+import pytest
+from harness import BIN, ROOT, SEED, Cluster, eventually
+from harness.grpc_api import Client
 
-from harness import BIN, REPLICATION, ROOT, Client, new_cluster, run_checks, wait_for  # noqa: E402
+pytestmark = pytest.mark.long
 
 READER = ROOT / "tests/watch/flink-reader"
 STATEMENT_SECONDS_MAX = 300
@@ -118,9 +112,18 @@ class Flink:
                   f"WITH ('connector' = 'filesystem', 'path' = '{path}', 'format' = 'debezium-json')")
 
 
-@contextlib.contextmanager
-def new_flink(jars, cluster):
-    addresses = (f"{name}={cluster.address()}" for name in ("rest.address", "rest.bind-address", "jobmanager.bind-host"))
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster() as cluster:
+        cluster.start(3)
+        cluster.create_keyspace("k", 3)
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def flink(cluster):
+    jars = install_flink()
+    addresses = (f"{name}={cluster.nodes[0].address}" for name in ("rest.address", "rest.bind-address", "jobmanager.bind-host"))
     with running("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Djava.io.tmpdir={cluster.directory}", "-cp", jars / "*",
                  READER / "FlinkReader.java", "table.exec.source.cdc-events-duplicate=true", "parallelism.default=1", *addresses,
                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8") as process:
@@ -146,7 +149,8 @@ def assert_same_rows(actual, expected):
         assert got == row, f"in Flink and in the table: { {name: (got[name], row[name]) for name in row if got[name] != row[name]} }"
 
 
-def flink_ends_with_exactly_the_table(cluster, flink, draw):
+def test_flink_ends_with_exactly_the_table(cluster, flink):
+    draw = random.Random(SEED)
     cluster.cql("CREATE TYPE k.attachment (title text, content blob); CREATE TABLE k.everything (k int, c blob, "
                 + "".join(f"{name} {cql}, " for name, (cql, _, _) in COLUMNS.items()) + "PRIMARY KEY (k, c)) WITH cdc = true")
     directory = cluster.directory / "everything"
@@ -154,10 +158,10 @@ def flink_ends_with_exactly_the_table(cluster, flink, draw):
     files = {part: directory / f"{part}.json" for part in (1, 2)}
 
     def command(part):
-        return (BIN / "tholos", "--host", cluster.address(draw.randint(1, 3)), "watch", "k.everything", "--format", "debezium",
+        return (BIN / "tholos", "--host", draw.choice(cluster.addresses), "watch", "k.everything", "--format", "debezium",
                 "--snapshot", "--part", f"{part}/2", "--output", files[part], "--cursor", cluster.directory / f"{part}.cursor")
 
-    with Client(cluster.address()) as client:
+    with Client(cluster.nodes[0].address) as client:
         def write(count):
             for _ in range(count):
                 client.execute(random_write(draw))
@@ -168,7 +172,7 @@ def flink_ends_with_exactly_the_table(cluster, flink, draw):
                 return all(file.exists() and file.stat().st_size > size for file, size in sizes.items())
 
             sizes = {file: file.stat().st_size if file.exists() else 0 for file in files.values()}
-            wait_for("more lines", have_grown)
+            eventually(have_grown)
 
         write(500)
         for _ in range(6):
@@ -207,13 +211,13 @@ def increment(key):
     return f"UPDATE @ SET n = n + 1 WHERE k = {key}"
 
 
-def flink_reads_counters_and_deleted_partitions_of_one_row(cluster, flink, _):
+def test_flink_reads_counters_and_deleted_partitions_of_one_row(cluster, flink):
     statements = [increment(1), increment(2), "DELETE FROM @ WHERE k = 2", increment(1)]
     answer = select_after(cluster, flink, "counters", statements, "--format", "debezium")
     assert answer == {"rows": [{"k": 1, "n": 2}]}, answer
 
 
-def flink_reads_numbers_that_json_lacks(cluster, flink, _):
+def test_flink_reads_numbers_that_json_lacks(cluster, flink):
     cluster.cql("CREATE TABLE k.numbers (k int PRIMARY KEY, f float, d list<double>) WITH cdc = true;"
                 "CONSISTENCY QUORUM; INSERT INTO k.numbers (k, f, d) VALUES (1, NaN, [Infinity, -Infinity])")
     output = cluster.directory / "numbers.json"
@@ -223,36 +227,13 @@ def flink_reads_numbers_that_json_lacks(cluster, flink, _):
     assert rows == [{"k": 1, "f": "NaN", "d": ["Infinity", "-Infinity"]}], rows
 
 
-def flink_stops_at_a_truncation(cluster, flink, _):
+def test_flink_stops_at_a_truncation(cluster, flink):
     answer = select_after(cluster, flink, "truncated", [increment(1), "TRUNCATE @"], "--format", "debezium")
     assert 'Unknown "op" value "t"' in answer.get("error", ""), answer
 
 
-def flink_rejects_the_default_format(cluster, flink, _):
+def test_flink_rejects_the_default_format(cluster, flink):
     answer = select_after(cluster, flink, "with_snapshot", [], "--snapshot")
     assert 'Unknown "op" value "t"' in answer.get("error", ""), answer
     answer = select_after(cluster, flink, "with_update", [increment(1)])
     assert 'The "before" field of UPDATE message is null' in answer.get("error", ""), answer
-
-
-CHECKS = [
-    flink_ends_with_exactly_the_table,
-    flink_reads_counters_and_deleted_partitions_of_one_row,
-    flink_reads_numbers_that_json_lacks,
-    flink_stops_at_a_truncation,
-    flink_rejects_the_default_format,
-]
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seed", type=int, default=1, help="chooses the writes")
-    seed = parser.parse_args().seed
-    jars = install_flink()
-    with new_cluster(3, "--shards", "2") as cluster, new_flink(jars, cluster) as flink:
-        cluster.cql(f"CREATE KEYSPACE k WITH {REPLICATION}")
-        run_checks(CHECKS, cluster, flink, random.Random(seed))
-
-
-if __name__ == "__main__":
-    main()
