@@ -322,12 +322,15 @@ def test_the_documented_commands_make_go_and_java_that_compile(generated):
 def test_a_node_that_stops_for_an_error_serves_no_longer(cluster):
     """A wiped seed founds a cluster, and stops when a peer of the real one appears. That ruins the shared cluster, so this test is last."""
     seed, peer, orderly = cluster.nodes
+    client = connect(orderly.address)  # A node without clients gives no notice.
+    client.GetTopology({})
     orderly.stop()
     seed.kill()
     peer.kill()
     shutil.rmtree(seed.data)
     seed.start()
-    connect(seed.address).GetTopology({}, timeout=60, wait_for_ready=True)
+    client = connect(seed.address)
+    client.GetTopology({}, timeout=60, wait_for_ready=True)
     peer.start()
     assert seed.wait() != 0
     peer.kill()
