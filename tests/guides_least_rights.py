@@ -19,7 +19,7 @@ LEFT_OUT = {
     "kubernetes.md": "needs a control plane, and the chart sets up the logins",
     "embedding.md": "its program opens the files itself, without a login",
     "cpp-libraries.md": "its blocks are compiled, and not run against a cluster",
-    "console.md": "only fetches the page, which needs no login; tests/cluster/who_may sends its requests as each role",
+    "console.md": "only fetches the page, which needs no login; tests/cluster/who_may_test.py sends its requests as each role",
 }
 GRANTS = {"application": "CREATE ON ALL KEYSPACES", "monitor": "tholos_monitor", "operator": "tholos_operator"}
 # "Who may do what" of docs/guides/security.md, for the commands that the pages use. The first match counts.
