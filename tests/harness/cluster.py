@@ -23,6 +23,8 @@ class Cluster(contextlib.ExitStack):
     """
 
     open = []  # All that have not ended. A failed test shows their logs.
+    programs = BIN  # the directory of the tool, and of the server of new nodes
+    start_seconds_max = PATIENCE_SECONDS
 
     def __init__(self, **settings):
         super().__init__()
@@ -48,6 +50,7 @@ class Cluster(contextlib.ExitStack):
         address = self.network.new_address()
         seed = self.nodes[0].address if self.nodes else address
         node = Node(self.directory / address, address, {"seeds": seed, **self.settings, **settings}, self.network)
+        node.program = self.programs / "tholosd"
         if not self.nodes and "superuser_password" in node.settings:
             self.env |= {"THOLOS_USER": node.settings.get("superuser", "tholos"), "THOLOS_PASSWORD": node.settings["superuser_password"]}
         self.nodes.append(node)
@@ -70,7 +73,7 @@ class Cluster(contextlib.ExitStack):
     def wait_up(self):
         """Returns when each node that runs sees that so many are up and ready."""
         for node in self.running():
-            self.tool("status", "--wait-up", len(self.running()), "--timeout", PATIENCE_SECONDS, on=node.socket)
+            self.tool("status", "--wait-up", len(self.running()), "--timeout", self.start_seconds_max, on=node.socket)
 
     def assert_no_crash(self):
         for node in self.running():
@@ -83,7 +86,7 @@ class Cluster(contextlib.ExitStack):
 
     def run(self, *words, on=None, env=None, **options):
         """Runs the tool, and returns the finished process."""
-        return run_tool(*words, env=self.tool_env(on) | (env or {}), **options)
+        return run_tool(*words, env=self.tool_env(on) | (env or {}), **{"programs": self.programs, **options})
 
     def tool(self, *words, code=0, warnings=False, **options):
         """Runs the tool, demands the exit code, and returns what it has printed (programs.output_of)."""
@@ -93,7 +96,7 @@ class Cluster(contextlib.ExitStack):
     def begin(self, *words, on=None, env=None, **options):
         """Starts the tool, and returns its process. By default all that it prints is in one pipe."""
         options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, **options}
-        process = self.enter_context(subprocess.Popen([BIN / "tholos", *map(str, words)],
+        process = self.enter_context(subprocess.Popen([self.programs / "tholos", *map(str, words)],
                                                       env=environment(self.tool_env(on) | (env or {})), **options))
         self.callback(process.kill)
         return process

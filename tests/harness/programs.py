@@ -19,9 +19,9 @@ def environment(env=None):
     return inherited | {name: str(value) for name, value in (env or {}).items()}
 
 
-def run_tool(*words, env=None, timeout=1200, **options):
+def run_tool(*words, env=None, timeout=1200, programs=BIN, **options):
     """Returns the finished process, whatever its exit code. `options` are those of subprocess.run."""
-    return subprocess.run([BIN / "tholos", *map(str, words)], env=environment(env), timeout=timeout, check=False,
+    return subprocess.run([programs / "tholos", *map(str, words)], env=environment(env), timeout=timeout, check=False,
                           **{"capture_output": True, "text": True, **options})
 
 

@@ -4,8 +4,11 @@ import time
 PATIENCE_SECONDS = 120  # Only a check that fails waits this long.
 
 
-def eventually(read, accept=bool, *, seconds=PATIENCE_SECONDS, despite=()):
-    """Calls `read` until `accept` takes its value, and returns that. The exceptions of `despite` count as "not yet"."""
+def eventually(read, accept=bool, *, seconds=PATIENCE_SECONDS, despite=(), every=None, required=True):
+    """Calls `read` until `accept` takes its value, and returns that. The exceptions of `despite` count as "not yet".
+
+    `every` replaces the growing pause between two calls with so many seconds. Unless `required`, it returns None when the time is up.
+    """
     __tracebackhide__ = True
     give_up, pause = time.monotonic() + seconds, 0.02
     while True:
@@ -14,6 +17,8 @@ def eventually(read, accept=bool, *, seconds=PATIENCE_SECONDS, despite=()):
                 return value
         except despite as error:
             value = error
-        assert time.monotonic() < give_up, f"gave up waiting after {seconds} s; the last value was {value!r}"
-        time.sleep(pause)
+        if time.monotonic() >= give_up:
+            assert not required, f"gave up waiting after {seconds} s; the last value was {value!r}"
+            return None
+        time.sleep(pause if every is None else every)
         pause = min(2 * pause, 0.2)
