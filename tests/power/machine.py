@@ -15,24 +15,19 @@ import glob
 import os
 import re
 import shutil
-import signal
 import struct
 import subprocess
 import tempfile
-import time
-import urllib.request
-from pathlib import Path
 
-from connection import ONE, Connection, ServerError
-from harness import BIN
+from harness import Cluster, eventually
+from power.connection import ONE, Connection, ServerError
 
-ADDRESS = os.environ.get("THOLOS_POWER_ADDRESS", "127.0.91.1")
 # XFS has the same request and flag, as XFS_IOC_GOINGDOWN.
 EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
 # The disk is small, so that compactions go in steps.
 DISK_SIZE, PLATTER_SIZE = "450M", "800M"
 # Small memtables are flushed often.
-SETTINGS = ["balance_after=0", "memory=256MiB", "memtable_memory=8MiB", "clock_skew_max=500ms"]
+SETTINGS = {"balance_after": 0, "memory": "256MiB", "memtable_memory": "8MiB", "clock_skew_max": "500ms"}
 START_SECONDS_MAX = 90
 
 
@@ -40,14 +35,6 @@ def run(*words):
     ran = subprocess.run(list(map(str, words)), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
     if ran.returncode != 0:
         raise OSError(f"{' '.join(ran.args)}: {(ran.stdout + ran.stderr).strip()}")
-
-
-def wait_for(condition, seconds, interval=0.1):
-    """Returns the condition's first true value, or its last one."""
-    give_up = time.monotonic() + seconds
-    while not (value := condition()) and time.monotonic() < give_up:
-        time.sleep(interval)
-    return value
 
 
 def missing_requirement(file_system):
@@ -80,18 +67,19 @@ def shut_down(mount_point):
         os.close(descriptor)
 
 
-class Machine(contextlib.ExitStack):
-    """It begins without power. Leaving its `with` block kills the node, and removes the mounts and the images."""
+class Machine(Cluster):
+    """It has one node, and begins without power. At its end it also removes the mounts and the images."""
+
+    start_seconds_max = START_SECONDS_MAX
 
     def __init__(self, file_system, commitlog_sync, barriers, encrypted):
-        super().__init__()
-        self.file_system, self.commitlog_sync, self.barriers = file_system, commitlog_sync, barriers
-        self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="power-")))
-        self.cache, self.data = self.directory / "cache", self.directory / "data"
-        self.process, self.mounts = None, []
+        super().__init__(commitlog_sync=commitlog_sync, **SETTINGS)
+        self.file_system, self.barriers, self.mounts = file_system, barriers, []
         self.callback(self._release)
-        # The key file lies outside the disk, as the guide demands.
+        # The node's log and settings lie outside the disk, so a cut loses none of them. So does the key file, as the guide demands.
         self.key = self.directory / "master.key" if encrypted else None
+        self.node = self.add(master_key=self.key)
+        self.cache, self.data = self.directory / "cache", self.node.data
         if self.key:
             self.tool("encryption", "create-key", self.key)
 
@@ -107,53 +95,38 @@ class Machine(contextlib.ExitStack):
             run(f"mkfs.{self.file_system}", "-q", image)
             run("sync", "--file-system", image)
         self._mount(image, self.data, "loop" if self.barriers else "loop,nobarrier")
-        settings = [f"--set={each}" for each in (*SETTINGS, f"commitlog_sync={self.commitlog_sync}")]
-        if self.key:
-            settings.append(f"--set=master_key={self.key}")
-        with open(self.directory / "log", "ab") as log:
-            self.process = subprocess.Popen(
-                [BIN / "tholosd", "--data", self.data, "--listen", ADDRESS, "--seeds", ADDRESS, "--shards", str(shards), *settings],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.node.configure(shards=shards)
+        self.node.start()
 
     def cut_power(self):
-        assert self.is_running(), f"the node ended by itself:\n{self.log_tail()}"
-        self.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+        self.assert_no_crash()
+        self.node.pause()
         # The cache goes first, so that nothing that the upper file system still writes can reach the platter.
         shut_down(self.cache)
         shut_down(self.data)
-        self._kill()
+        self.node.kill()
         while self.mounts:
             # The kernel releases the files of a dead process, and the image of a loop device, with a delay.
-            if not wait_for(lambda: subprocess.run(["umount", self.mounts[-1]], capture_output=True, check=False).returncode == 0, 30):
-                raise OSError(f"{self.mounts[-1]} stays busy")
+            eventually(lambda: run("umount", self.mounts[-1]), lambda _: True, seconds=30, despite=OSError)
             self.mounts.pop()
 
     def sync(self):
         """Makes all that was written so far durable, even without barriers."""
         run("sync", "--file-system", self.data, self.cache)
 
-    def is_running(self):
-        return self.process.poll() is None
-
-    def connect(self):
-        """Waits until the node responds to a query. Returns None if it ends instead, or takes too long."""
-        give_up = time.monotonic() + START_SECONDS_MAX
-        while self.is_running() and time.monotonic() < give_up:
-            try:
-                connection = Connection(ADDRESS)
-                connection.select("SELECT key FROM system.local", consistency=ONE)
-                return connection
-            except (OSError, ServerError):
-                time.sleep(0.1)
-        return None
-
-    def tool(self, *words):
-        run(BIN / "tholos", "--host", ADDRESS, *words)
-
-    def begin_tool(self, *words):
-        return subprocess.Popen([BIN / "tholos", "--host", ADDRESS, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT, text=True)
+    def await_connection(self):
+        """Waits until the node responds to a query. Returns None, and leaves no process, if it ends instead or takes too long."""
+        def attempt():
+            if self.node.process.poll() is not None:
+                return None
+            connection = Connection(self.node.address)
+            connection.select("SELECT key FROM system.local", consistency=ONE)
+            return connection
+        connection = eventually(attempt, lambda _: True, seconds=START_SECONDS_MAX, despite=(OSError, ServerError), every=0.1,
+                                required=False)
+        if not connection:
+            self.node.kill()
+        return connection
 
     def key_ids(self):
         return set(re.findall(r"^([0-9a-f]{16}) ", self.key.read_text(), re.M))
@@ -163,38 +136,26 @@ class Machine(contextlib.ExitStack):
         old = self.key_ids()
         self.tool("encryption", "rotate-key", self.key)
         (new,) = self.key_ids() - old
-        assert wait_for(lambda: new in (self.data / "encryption").read_text(), START_SECONDS_MAX), "the node does not take the new key"
+        eventually((self.data / "encryption").read_text, lambda recorded: new in recorded, seconds=START_SECONDS_MAX, every=0.1)
         return new
 
     def metric(self, name):
         """The sum over all labels, or 0 while the node serves no metrics."""
-        try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{ADDRESS}:9180/metrics", timeout=10) as page:
-                return sum(map(float, re.findall(rf"^tholos_{name}(?:{{.*}})? (\S+)", page.read().decode(), re.M)))
-        except OSError:
-            return 0
+        with contextlib.suppress(AssertionError):
+            return self.node.metric(f"tholos_{name}")
+        return 0
 
     def sstable_files(self, keyspace):
         return set(glob.glob(f"{self.data}/tables/{keyspace}.*/*.sst*"))
 
-    def log(self):
-        """The output of all starts. It lies outside the disk, so a cut loses none of it."""
-        return (self.directory / "log").read_text(errors="replace")
-
     def log_tail(self):
-        return "\n".join(self.log().splitlines()[-5:])
+        return "\n".join(self.node.log().splitlines()[-5:])
 
     def _mount(self, image, mount_point, options):
         mount_point.mkdir(exist_ok=True)
         run("mount", "-o", options, image, mount_point)
         self.mounts.append(mount_point)
 
-    def _kill(self):
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-
     def _release(self):
-        self._kill()
         for mount_point in reversed(self.mounts):
             run("umount", "--lazy", mount_point)

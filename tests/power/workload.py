@@ -12,7 +12,7 @@ import itertools
 import random
 from typing import NamedTuple
 
-from connection import SERIAL, ServerError, collection_parts, int32, number, sized
+from power.connection import SERIAL, ServerError, collection_parts, int32, number, sized
 
 KEYSPACE = "k"
 REQUESTS_IN_FLIGHT = 48
