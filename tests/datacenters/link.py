@@ -4,7 +4,6 @@ Not every kernel has netem, so a process carries the packets between two TUN dev
 meets the delay, the queue and the losses itself.
 """
 import collections
-import ctypes
 import fcntl
 import multiprocessing
 import os
@@ -16,25 +15,18 @@ import time
 ROUND_TRIP = 0.08
 QUEUE_SECONDS = 0.25  # A packet that would wait longer is dropped.
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
-CLONE_NEWNET = 0x40000000
 
 # `out` and `back` are the bytes of whole packets. `tcp_data` is both together, without the headers of IP and TCP.
 Traffic = collections.namedtuple("Traffic", "out back tcp_data seconds")
 
 
-def enter_new_namespace():
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
-        raise OSError(ctypes.get_errno(), "cannot create a network namespace")
-
-
-def open_end(own, others):
-    """Gives this namespace its addresses, and returns the device that gets the packets for the others."""
+def open_end():
+    """Moves this process to a new namespace, and returns the device that gets the packets for the other end."""
+    os.unshare(os.CLONE_NEWNET)
     device = os.open("/dev/net/tun", os.O_RDWR)
     fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", b"wan", IFF_TUN | IFF_NO_PI))
-    for command in ("ip link set lo up", "ip address del 127.0.0.1/8 dev lo",
-                    *(f"ip address add {address}/32 dev lo" for address in ("127.0.0.1", *own)),
-                    "sysctl -q net.ipv4.conf.wan.route_localnet=1", "ip link set wan mtu 1500 txqueuelen 10000 up",
-                    *(f"ip route add {address} dev wan src {own[0]}" for address in others)):
+    for command in ("ip link set lo up", "ip address del 127.0.0.1/8 dev lo", "ip address add 127.0.0.1/32 dev lo",
+                    "sysctl -q net.ipv4.conf.wan.route_localnet=1", "ip link set wan mtu 1500 txqueuelen 10000 up"):
         subprocess.run(command.split(), check=True)
     return device
 
@@ -48,15 +40,13 @@ def tcp_data_bytes(packet):
 class Link:
     """Moves this process to a new namespace, the near one. Commands that begin with `far` run in the other."""
 
-    def __init__(self, near_addresses, far_addresses):
+    def __init__(self):
         self.rate = multiprocessing.RawValue("d")
         self.counts = multiprocessing.RawArray("q", 3)
-        enter_new_namespace()
+        far_device = open_end()
         self.far_namespace = os.open("/proc/self/ns/net", os.O_RDONLY)
         self.far = ["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.far_namespace}"]
-        far_device = open_end(far_addresses, near_addresses)
-        enter_new_namespace()
-        self.devices = [open_end(near_addresses, far_addresses), far_device]
+        self.devices = [open_end(), far_device]
         self.carrier = multiprocessing.get_context("fork").Process(target=self.carry, daemon=True)
 
     def __enter__(self):
@@ -66,6 +56,13 @@ class Link:
     def __exit__(self, *_):
         self.carrier.kill()
         self.carrier.join()
+
+    def route(self, near_addresses, far_addresses):
+        """Gives each end its addresses, and the routes to those of the other."""
+        for enter, own, others in ([], near_addresses, far_addresses), (self.far, far_addresses, near_addresses):
+            for command in (*(f"ip address replace {address}/32 dev lo" for address in own),
+                            *(f"ip route replace {address} dev wan src {own[0]}" for address in others)):
+                subprocess.run([*enter, *command.split()], check=True)
 
     def set(self, bytes_per_second):
         """Sets the bandwidth of each direction. With 0, all packets vanish."""

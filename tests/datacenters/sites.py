@@ -1,34 +1,21 @@
 """Two datacenters of three real nodes, with logins, permissions and TLS."""
 import contextlib
 import re
-import secrets
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from cassandra import ConsistencyLevel, auth, policies
-from cassandra import cluster as driver
+from cassandra import ConsistencyLevel, policies
+from harness import PASSWORD, PASSWORDS, Cluster, Node, eventually, tool
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "backup"))
-
-from harness import BIN, Cluster, tool, wait_for  # noqa: E402
-
-PREFIX = "127.0.217"
-NEAR, FAR = (1, 2, 3), (4, 5, 6)
 FAST = 12.5e6  # bytes per second
 
 
-def addresses(numbers):
-    return [f"{PREFIX}.{number}" for number in numbers]
-
-
-def poll(what, condition):
+def poll(read, accept=bool):
     """Asks rarely, since each question starts processes."""
-    wait_for(what, lambda: condition() or time.sleep(0.2))
+    return eventually(read, accept, every=0.25)
 
 
 @contextlib.contextmanager
@@ -45,33 +32,28 @@ def firewall(enter, *rules):
 class Sites(Cluster):
     """Administration uses the nodes' Unix sockets, which keeps it off the link."""
 
-    def __init__(self, directory, link, settings):
-        super().__init__(directory, PREFIX, len(NEAR + FAR))
-        self.link, self.settings, self.password = link, settings, secrets.token_hex(16)
-        self.certificates = directory / "certificates"
+    def __init__(self, link, settings):
+        super().__init__(shards=1, memory="512MiB", balance_after=0, authorizer="roles", superuser="admin", **PASSWORDS, **settings)
+        self.link, self.certificates = link, self.directory / "certificates"
         tool("certificates", "authority", self.certificates, "--name", "bench")
+        self.near, self.far = ([self.add(datacenter=name) for _ in range(3)] for name in ("near", "far"))
+        for node in self.nodes:
+            tool("certificates", "node", self.certificates, node.address)
+            node.configure(certificates=self.certificates / "nodes" / node.address)
+        for node in self.far:
+            node.wrapper = link.far
+        link.route([node.address for node in self.near], [node.address for node in self.far])
 
-    def start(self, number):
-        address = self.address(number)
-        tool("certificates", "node", self.certificates, address)
-        settings = (f"datacenter={'far' if number in FAR else 'near'}", "memory=512MiB", "balance_after=0",
-                    f"certificates={self.certificates}/nodes/{address}", "authenticator=password", "authorizer=roles",
-                    "superuser=admin", f"superuser_password={self.password}", *self.settings)
-        with open(self.directory / f"{number}.log", "ab") as log:
-            self.nodes[number] = subprocess.Popen(
-                [*(self.link.far if number in FAR else ()), BIN / "tholosd", "--data", self.directory / str(number),
-                 "--listen", address, "--seeds", self.address(), "--shards", "1",
-                 *(word for setting in settings for word in ("--set", setting))], stdout=log, stderr=log)
+    def tool_env(self, on=None):
+        host = on or self.nodes[0]
+        return {"THOLOS_HOST": host.socket if isinstance(host, Node) else host}
 
-    def tool(self, *words, number=1):
-        return tool("--host", self.directory / str(number) / "tholos.sock", "--request-timeout", "60", *words)
+    def run(self, *words, **options):
+        return super().run("--request-timeout", 60, *words, **options)
 
-    def wait_up(self):
-        for number in self.nodes:
-            self.tool("status", "--wait-up", str(self.size), "--timeout", "120", number=number)
-
-    def total(self, name, numbers=NEAR):
-        text = "".join(self.tool("metrics", number=number) for number in numbers)
+    def total(self, name, nodes=None):
+        """By default it is the sum of the near nodes. `name` is a regular expression."""
+        text = "".join(self.tool("metrics", on=node) for node in nodes or self.near)
         values = re.findall(rf"^tholos_{name}(?:{{.*}})? (\S+)$", text, re.M)
         assert values, f"there is no metric {name}"
         return sum(map(float, values))
@@ -87,19 +69,18 @@ class Sites(Cluster):
         return self.session.prepare(f"INSERT INTO {keyspace}.t (k, v) VALUES (?, ?)")
 
     def client(self):
-        """A driver for the near nodes, which retries nothing."""
-        profile = driver.ExecutionProfile(policies.WhiteListRoundRobinPolicy(addresses(NEAR)),
-                                          policies.FallthroughRetryPolicy(), ConsistencyLevel.LOCAL_QUORUM)
+        """A session for the near nodes, which retries nothing."""
+        profile = {"load_balancing_policy": policies.WhiteListRoundRobinPolicy([node.address for node in self.near]),
+                   "retry_policy": policies.FallthroughRetryPolicy(), "consistency_level": ConsistencyLevel.LOCAL_QUORUM,
+                   "request_timeout": 10}
         tls = ssl.create_default_context(cafile=self.certificates / "ca.crt")
         tls.check_hostname = False
-        return driver.Cluster(addresses(NEAR), execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile},
-                              auth_provider=auth.PlainTextAuthProvider("app", self.password), ssl_context=tls,
-                              protocol_version=4, compression=False, connect_timeout=30, control_connection_timeout=30,
-                              schema_metadata_enabled=False, token_metadata_enabled=False)
+        return self.connect(self.near[0], role="app", profile=profile, ssl_context=tls, protocol_version=4, compression=False,
+                            connect_timeout=30, control_connection_timeout=30, schema_metadata_enabled=False, token_metadata_enabled=False)
 
     def cut(self):
         self.link.set(0)
-        poll("the far nodes to count as down", lambda: self.total("gossip_alive_nodes") == len(NEAR) ** 2)
+        poll(lambda: self.total("gossip_alive_nodes"), lambda alive: alive == len(self.near) ** 2)
 
     def catch_up(self):
         """Mends the link, and waits until no ring change, hint or write is under way."""
@@ -110,33 +91,31 @@ class Sites(Cluster):
         self.link.set(FAST)
         self.wait_up()
         self.tool("tasks", "--wait")
-        wait_for("the link to fall quiet", is_quiet)
+        eventually(is_quiet, every=0.05)
 
     def missing(self, keyspace, rows):
         """Counts the rows that each far node lacks or has wrong. No other node can answer for it meanwhile."""
-        def count(number):
-            path = self.directory / f"{number}.csv"
-            self.tool("cql", "-e", f"CONSISTENCY LOCAL_ONE; COPY {keyspace}.t (k, v) TO '{path}'", number=number)
+        def count(node):
+            path = node.directory / "rows.csv"
+            self.cql(f"CONSISTENCY LOCAL_ONE; COPY {keyspace}.t (k, v) TO '{path}'", on=node)
             return len(expected - set(path.read_text().splitlines()))
         expected = {f"{key},0x{value.hex()}" for key, value in rows}
         with firewall(self.link.far, "tcp dport 7000 drop", "tcp sport 7000 drop"), ThreadPoolExecutor() as pool:
-            return list(pool.map(count, FAR))
+            return list(pool.map(count, self.far))
 
 
 @contextlib.contextmanager
-def running(link, *settings):
+def running(link, **settings):
     link.set(FAST)
-    with tempfile.TemporaryDirectory(prefix="datacenters-") as directory, contextlib.ExitStack() as stack:
-        sites = stack.push(Sites(Path(directory) / "nodes", link, settings))
+    with Sites(link, settings) as sites:
         try:
-            for number in NEAR + FAR:
-                sites.start(number)
+            sites.start()
             sites.catch_up()
-            sites.cql(f"CREATE ROLE app WITH PASSWORD = '{sites.password}' AND LOGIN = true;"
+            sites.cql(f"CREATE ROLE app WITH PASSWORD = '{PASSWORD}' AND LOGIN = true;"
                       "GRANT SELECT ON ALL KEYSPACES TO app; GRANT MODIFY ON ALL KEYSPACES TO app")
-            sites.session = stack.enter_context(sites.client()).connect(wait_for_all_pools=True)
+            sites.session = sites.client()
             yield sites
         except Exception:
-            for log in sorted(sites.directory.glob("*.log")):
-                print(f"The end of {log.name}:", *log.read_text().splitlines()[-8:], sep="\n  ", file=sys.stderr)
+            for node in sites.nodes:
+                print(f"The end of the log of {node}:", *node.log().splitlines()[-8:], sep="\n  ", file=sys.stderr)
             raise
