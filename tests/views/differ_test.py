@@ -11,23 +11,18 @@ Cassandra's own table. THOLOS_SEEDS (20) histories begin with THOLOS_SEED. A fai
 import contextlib
 import os
 import re
-import runpy
 import time
 from collections import Counter
 from collections.abc import Iterator
 
 import pytest
-from harness import ROOT, SEED, Cluster, Network, eventually
+from harness import ROOT, SEED, Cluster, eventually
+from harness.real_cassandra import Connection, CqlError, Rows, cassandra
+from migration.histories import History, type_statements
 
 pytestmark = pytest.mark.long
 
-# These modules cannot be imported, because the stock driver has the name of their directory.
-Connection, CqlError, Rows, cassandra = map(runpy.run_path(ROOT / "tests/cassandra/harness.py").get,
-                                            ("Connection", "CqlError", "Rows", "cassandra"))
-History, type_statements = map(runpy.run_path(ROOT / "tests/cassandra/histories.py").get, ("History", "type_statements"))
-
 SEEDS = range(SEED, SEED + int(os.environ.get("THOLOS_SEEDS", 20)))
-JMX_PORT = 17236  # for Cassandra's nodetool
 ERRORS = {0: "ServerError", 0x2000: "Syntax", 0x2100: "Unauthorized", 0x2200: "Invalid", 0x2300: "Configuration",
           0x2400: "AlreadyExists"}
 MACROS = {"$CREATE": "CREATE MATERIALIZED VIEW v AS SELECT",
@@ -290,14 +285,13 @@ def new_tholos():
 
 @pytest.fixture(scope="module")
 def rival():
-    """Cassandra's node and its address."""
-    with Network() as network, cassandra(address := network.new_address(), JMX_PORT, "oa", heap="2G") as node:
-        yield node, address
+    with cassandra("oa", heap="2G") as node:
+        yield node
     print(*(f"{number} {name}" for name, number in totals.items()), sep="\n")
 
 
 def test_statements(rival, node, subtests):
-    servers = [Server(address, "statements") for address in (node.address, rival[1])]
+    servers = [Server(address, "statements") for address in (node.address, rival.address)]
     for line in (ROOT / "tests/views/differ-statements").read_text().splitlines():
         if line and not line.startswith("#"):
             with subtests.test(line):
@@ -307,10 +301,9 @@ def test_statements(rival, node, subtests):
 @pytest.mark.parametrize("seeds", [SEEDS[at:at + 10] for at in range(0, len(SEEDS), 10)], ids=lambda seeds: seeds[0])
 def test_histories_and_their_import(rival, seeds, subtests, tmp_path):
     """Each keyspace has ten tables, because Cassandra's schema changes slow down with its size."""
-    node, address = rival
     keyspace, tables = f"seeds_{seeds[0]}", []
     with new_tholos() as cluster:
-        ours, theirs = Server(cluster.addresses[0], keyspace), Server(address, keyspace)
+        ours, theirs = Server(cluster.addresses[0], keyspace), Server(rival.address, keyspace)
         for statement in type_statements():
             ours.run(statement)
             theirs.run(statement)
@@ -319,7 +312,7 @@ def test_histories_and_their_import(rival, seeds, subtests, tmp_path):
                 check_history(ours, theirs, table := Table(seed))
                 tables.append(table)
     with subtests.test("import"), new_tholos() as cluster:
-        node.copy_snapshot(keyspace, tmp_path / keyspace)
+        rival.copy_snapshot(keyspace, tmp_path / keyspace)
         cluster.tool("import", "--work", tmp_path / "work", tmp_path / keyspace)
         ours = Server(cluster.addresses[0], keyspace)
         ours.await_views()

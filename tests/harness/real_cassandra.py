@@ -1,19 +1,23 @@
-"""A real Cassandra that writes SSTables, a Tholos node, and a CQL connection that returns values as their bytes."""
+"""A real Cassandra that writes SSTables, its tools, and a CQL connection that returns values as their bytes."""
 import contextlib
 import os
 import pathlib
-import select
 import shutil
 import signal
 import socket
 import struct
 import subprocess
+import sys
 import tempfile
 import zlib
 from collections.abc import Iterator, Sequence
 
-HERE = pathlib.Path(__file__).resolve().parent
-BIN = pathlib.Path(os.environ.get("THOLOS_BIN", HERE.parent.parent / "build/bin")).resolve()
+from harness.network import Network
+from harness.programs import ROOT
+from harness.waiting import eventually
+
+SCRIPTS = ROOT / "tests/cassandra"
+JMX_PORT = 7199
 FORMATS = ("nb", "oa", "da")
 Rows = list[list[bytes | None]]
 
@@ -125,14 +129,14 @@ class Connection:
 
 
 class Cassandra:
-    """A running node."""
+    """A running node. `jmx` is the first argument of tests/cassandra/nodetool."""
 
-    def __init__(self, address: str, jmx_port: int, directory: pathlib.Path, pid: int) -> None:
+    def __init__(self, address: str, jmx: str, directory: pathlib.Path, pid: int) -> None:
         self.cql = Connection(address)
-        self.jmx_port, self.directory, self.pid = jmx_port, directory, pid
+        self.address, self.jmx, self.directory, self.pid = address, jmx, directory, pid
 
     def nodetool(self, *arguments: str) -> None:
-        subprocess.run([HERE / "nodetool", str(self.jmx_port), *arguments], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([SCRIPTS / "nodetool", self.jmx, *arguments], check=True, stdout=subprocess.DEVNULL)
 
     def create_keyspace(self, name: str) -> None:
         self.cql.run(f"CREATE KEYSPACE {name} WITH replication = "
@@ -146,38 +150,36 @@ class Cassandra:
             shutil.copytree(snapshot, to / snapshot.parent.parent.name.rsplit("-", 1)[0])
 
 
+def has_ended(pid: int) -> bool:
+    """For a process that is no child of this one, and that nobody may reap. Not every build of Python has os.pidfd_open."""
+    try:
+        status = pathlib.Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+    return "State:\tZ" in status and "Threads:\t1\n" in status
+
+
 @contextlib.contextmanager
-def cassandra(address: str, jmx_port: int, sstable_format: str, heap: str = "1G") -> Iterator[Cassandra]:
-    with tempfile.TemporaryDirectory() as directory:
-        pid = int(subprocess.check_output([HERE / "start", address, directory, "--heap", heap, "--jmx", str(jmx_port),
-                                           "--format", sstable_format]))
-        ended = os.pidfd_open(pid)
+def cassandra(sstable_format: str, heap: str = "1G") -> Iterator[Cassandra]:
+    """Runs a node in a temporary directory and a network of its own."""
+    with Network() as network, tempfile.TemporaryDirectory() as directory:
+        address = network.new_address()
+        jmx = f"{address}:{JMX_PORT}"
+        pid = int(subprocess.check_output([SCRIPTS / "start", address, directory, "--heap", heap, "--jmx", jmx, "--format", sstable_format],
+                                          pass_fds=[network.lock.fileno()]))
         try:
-            yield Cassandra(address, jmx_port, pathlib.Path(directory), pid)
+            yield Cassandra(address, jmx, pathlib.Path(directory), pid)
         finally:
             os.kill(pid, signal.SIGKILL)
-            select.select([ended], [], [])
-            os.close(ended)
+            eventually(lambda: has_ended(pid))
 
 
-def tholos(address: str, *arguments: str | pathlib.Path) -> None:
-    subprocess.run([BIN / "tholos", "--host", address, *arguments], check=True, stdout=subprocess.DEVNULL)
-
-
-@contextlib.contextmanager
-def tholosd(address: str, user: int | None = None) -> Iterator[int]:
-    """Runs a node, and yields its process id. Only root can give `user`, the node's user and group id."""
-    with tempfile.TemporaryDirectory() as name, open(f"{name}/log", "w") as log:
-        program = str(BIN / "tholosd")
-        if user is not None:
-            os.chown(name, user, user)
-            program = shutil.copy(program, name)  # The user may have no access to the checkout.
-        node = subprocess.Popen([program, "--data", f"{name}/data", "--listen", address, "--shards", "2"],
-                                stdout=log, stderr=log, cwd=name,
-                                user=user, group=user, extra_groups=None if user is None else [])
-        try:
-            tholos(address, "status", "--wait-up", "1")
-            yield node.pid
-        finally:
-            node.kill()
-            node.wait()
+def cqlsh() -> pathlib.Path:
+    """The program that THOLOS_CQLSH names, or else the newest release, which is installed into build/cqlsh at first."""
+    if "THOLOS_CQLSH" in os.environ:
+        return pathlib.Path(os.environ["THOLOS_CQLSH"]).absolute()
+    environment = ROOT / "build/cqlsh"
+    if not (environment / "bin/cqlsh").exists():
+        subprocess.run([sys.executable, "-m", "venv", environment], check=True)
+        subprocess.run([environment / "bin/pip", "install", "--quiet", "cqlsh"], check=True)
+    return environment / "bin/cqlsh"

@@ -1,23 +1,25 @@
-#!/usr/bin/env python3
 """Checks `tholos import` against backups that the real Medusa takes of a real Cassandra.
 
 Medusa takes two differential backups and a full one. Rows, columns and tables are deleted in between, so the bucket has
 files that would bring them back. Tholos imports each backup from the bucket and from `medusa download`, and must return
-the values and write times that Cassandra returned at that backup. The backups and answers are kept in DIRECTORY, which
-is then reused without Cassandra. THOLOS_BIN names the directory of the programs (default: build/bin). Medusa is
-installed in build/medusa, and needs Python 3.11 or 3.12.
+the values and write times that Cassandra returned at that backup. The backups and answers are kept in the directory
+THOLOS_MEDUSA_BACKUPS (build/medusa-backups), which is then reused without Cassandra. Medusa is installed in build/medusa,
+and needs Python 3.11 or 3.12.
 """
-import argparse
+import os
 import pathlib
 import pickle
 import subprocess
-import sys
-import tempfile
 import time
 
-from harness import BIN, HERE, Cassandra, Connection, CqlError, Rows, cassandra, tholosd
+import pytest
+from harness import ROOT
+from harness.real_cassandra import SCRIPTS, Cassandra, Connection, CqlError, Rows, cassandra
 
-MEDUSA, MEDUSA_VERSION = HERE.parent.parent / "build/medusa", "0.31.0"
+pytestmark = pytest.mark.long
+
+DIRECTORY = pathlib.Path(os.environ.get("THOLOS_MEDUSA_BACKUPS", ROOT / "build/medusa-backups")).resolve()
+MEDUSA, MEDUSA_VERSION = ROOT / "build/medusa", "0.31.0"
 PLAIN_TABLES = ("unchanged", "empty", "truncated", "purged", "dropped_column", "added_again", "created_again")
 COLUMNS = "(k int PRIMARY KEY, v text, w text)"
 QUOTED = '"Other"."Order"'
@@ -76,35 +78,37 @@ QUERIES = [
 ]
 
 
-def run(*command: str | pathlib.Path, check: bool = True) -> bool:
-    """Returns whether the command succeeded, and prints its output otherwise."""
-    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900)
-    if result.returncode != 0:
-        print(result.stdout, flush=True)
-    if check:
-        result.check_returncode()
-    return result.returncode == 0
+def run(*command: str | pathlib.Path) -> None:
+    subprocess.run(command, check=True, timeout=900)
+
+
+def python_for_medusa() -> pathlib.Path:
+    """A version manager may have a program of the right name that does not run."""
+    for python in (pathlib.Path(directory, name) for name in ("python3.12", "python3.11") for directory in os.get_exec_path()):
+        if python.exists() and subprocess.run([python, "--version"], check=False, capture_output=True).returncode == 0:
+            return python
+    pytest.fail("Medusa needs python3.11 or python3.12 in PATH")
 
 
 def install_medusa() -> None:
     if not any(MEDUSA.glob(f"lib/*/site-packages/cassandra_medusa-{MEDUSA_VERSION}.dist-info")):
-        run(sys.executable, "-m", "venv", MEDUSA)
-        run(MEDUSA / "bin/pip", "install", "--no-compile", f"cassandra-medusa=={MEDUSA_VERSION}")
+        run(python_for_medusa(), "-m", "venv", "--clear", MEDUSA)
+        run(MEDUSA / "bin/pip", "install", "--quiet", "--no-compile", f"cassandra-medusa=={MEDUSA_VERSION}")
 
 
-def record(node: Cassandra, address: str, directory: pathlib.Path) -> None:
+def record(node: Cassandra, directory: pathlib.Path) -> None:
     (directory / "bucket").mkdir(parents=True)
     (directory / "medusa.ini").write_text(f"""[cassandra]
 config_file = {node.directory}/conf/cassandra.yaml
-nodetool_executable = {HERE}/nodetool
-nodetool_flags = {node.jmx_port}
+nodetool_executable = {SCRIPTS}/nodetool
+nodetool_flags = {node.jmx}
 resolve_ip_addresses = False
 use_sudo = False
 [storage]
 storage_provider = local
 base_path = {directory}
 bucket_name = bucket
-fqdn = {address}
+fqdn = {node.address}
 """)
     medusa = (MEDUSA / "bin/medusa", "--config-file", directory / "medusa.ini")
     node.create_keyspace('"Other"')
@@ -125,45 +129,30 @@ fqdn = {address}
     (directory / "answers").write_bytes(pickle.dumps(answers))
 
 
-def check(address: str, title: str, answers: dict[str, Rows], *source: str | pathlib.Path) -> bool:
-    with tholosd(address), tempfile.TemporaryDirectory() as work:
-        passed = run(BIN / "tholos", "--host", address, "import", "--work", work, *source, check=False)
-        passed &= run(BIN / "tholos", "--host", address, "tasks", "--wait", check=False)
-        cql = Connection(address)
-        for query, expected in answers.items():
-            try:
-                answer: Rows | CqlError = cql.run(query, int(time.time()))
-            except CqlError as error:
-                answer = error
-            if answer != expected:
-                passed = False
-                print(f"{query}\n  Tholos:    {answer}\n  Cassandra: {expected}")
-    print(f"{'ok' if passed else 'not ok'} {title}", flush=True)
-    return passed
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("directory", type=pathlib.Path)
-    parser.add_argument("--network", default="127.9.8", help="Tholos listens on .1, and Cassandra on .2")
-    parser.add_argument("--jmx", type=int, default=17198, help="port for Cassandra's nodetool")
-    arguments = parser.parse_args()
-    directory, ours, theirs = arguments.directory.resolve(), f"{arguments.network}.1", f"{arguments.network}.2"
-    if not (directory / "answers").exists():
-        if (directory / "bucket").exists():
-            parser.error(f"{directory} has the backups of an unfinished run; remove it")
+@pytest.fixture(scope="module")
+def answers() -> dict[str, dict[str, Rows]]:
+    """Cassandra's rows, by backup and query."""
+    if not (DIRECTORY / "answers").exists():
+        assert not (DIRECTORY / "bucket").exists(), f"{DIRECTORY} has the backups of an unfinished run; remove it"
         install_medusa()
-        with cassandra(theirs, arguments.jmx, "oa") as node:
-            record(node, theirs, directory)
-    results = []
-    for name, answers in pickle.loads((directory / "answers").read_bytes()).items():
-        if list(answers) != QUERIES:
-            parser.error(f"{directory} has the answers to other queries; remove it")
-        results.append(check(ours, f"{name} backup from the bucket", answers, "--snapshot", name, directory / "bucket"))
-        results.append(check(ours, f"{name} backup from medusa download", answers, directory / name))
-    print(f"{results.count(True)} passed, {results.count(False)} failed")
-    return 0 if all(results) else 1
+        with cassandra("oa") as node:
+            record(node, DIRECTORY)
+    return pickle.loads((DIRECTORY / "answers").read_bytes())
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("source", ["bucket", "download"])
+@pytest.mark.parametrize("backup", BACKUPS)
+def test_an_import_answers_as_cassandra_did(answers, cluster, node, backup, source, tmp_path):
+    assert list(answers[backup]) == QUERIES, f"{DIRECTORY} has the answers to other queries; remove it"
+    words = ["--snapshot", backup, DIRECTORY / "bucket"] if source == "bucket" else [DIRECTORY / backup]
+    cluster.tool("import", "--work", tmp_path, *words)
+    cluster.tool("tasks", "--wait")
+    cql, differences = Connection(node.address), []
+    for query, expected in answers[backup].items():
+        try:
+            answer: Rows | CqlError = cql.run(query, int(time.time()))
+        except CqlError as error:
+            answer = error
+        if answer != expected:
+            differences.append(f"{query}\n  Tholos:    {answer}\n  Cassandra: {expected}")
+    assert not differences, "\n".join(differences)

@@ -1,9 +1,11 @@
-"""The application that live-migration moves: random writes with client timestamps, through the Python driver."""
+"""The application that live_test.py moves: random writes with client timestamps, through the Python driver."""
 import decimal
 import random
 import threading
 import time
 from typing import Any
+
+from cassandra.cluster import Cluster
 
 SCHEMA = [
     "CREATE TABLE orders (customer int, id int, version bigint, note text, total decimal, tags set<text>, "
@@ -40,8 +42,6 @@ class Client:
     """A session of the driver, with the writes prepared."""
 
     def __init__(self, address: str) -> None:
-        from cassandra.cluster import Cluster  # The test installs the driver after it has imported this module.
-
         self.cluster = Cluster([address], connect_timeout=30, control_connection_timeout=30)
         self.session = self.cluster.connect()
         self.prepared = {statement: self.session.prepare(statement) for statement in WRITES}
