@@ -1,11 +1,8 @@
-#!/usr/bin/env python3
 """Generates awkward CSV files, and loads each with cqlsh, with COPY FROM of `tholos cql`, and with `tholos load`.
-
-    tests/drivers/copy-differ CQLSH [FILES]     FILES defaults to 1,000, and THOLOS_SEED to 1
 
 cqlsh parses a file by itself, so all three load into one Tholos node. A file has one awkward field, which keeps a note from excusing
 another field. Both of our loaders must store what cqlsh stores, refuse the row, or print a note. Any other difference must be
-listed here. The last line counts the files.
+listed here. THOLOS_FILES (1,000) is the number of files.
 """
 
 import csv
@@ -16,21 +13,22 @@ import os
 import random
 import re
 import subprocess
-import sys
-import tempfile
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
+import pytest
+from cluster.one_node import OneNode
+from harness import NO_LOGIN, SEED
+from harness.real_cassandra import cqlsh
 
-from point_node import BIN, HOST, SEED, Node  # noqa: E402
+pytestmark = pytest.mark.long
 
+FILES = int(os.environ.get("THOLOS_FILES", 1000))
 PIECES = ["a", "Harbour", "401(k)", "f()", "set()", "(2019, uncut)", "[x]", "{y}", ")", "(", "]", "https://example.org/a", "10:30", ": ",
-          ",", ";", "|", "\t", " ", " ", "'", "''", '"', "\\", "\\n", "C:\\dir", "\\N", "\n", "\r\n", "null", "None", "NA", "é", "\u00a0", "^"]
+          ",", ";", "|", "\t", " ", " ", "'", "''", '"', "\\", "\\n", "C:\\dir", "\\N", "\n", "\r\n", "null", "None", "NA", "é", "\u00a0",
+          "^"]
 SIMPLE = {
     "double": {"inf": math.inf, "-inf": -math.inf, "Infinity": math.inf, "+Inf": math.inf, "1e3": 1000, "1.5": 1.5, " 2.5": 2.5,
                "1.234": 1.234, "2,5": 2.5, "1,234.5": 1234.5},
@@ -91,8 +89,8 @@ def plain(value):
 
 
 class Generator:
-    def __init__(self, seed):
-        self.random = random.Random(seed)
+    def __init__(self, seed, directory):
+        self.random, self.directory = random.Random(seed), directory
 
     def text(self):
         return "".join(self.random.choices(PIECES, k=self.random.choice([0, 1, 1, 2, 2, 3])))
@@ -142,7 +140,7 @@ class Generator:
             line = line.replace("'", escape + "'")
         if self.random.random() < 0.1:
             line = line.replace(delimiter, delimiter + " ", 1)
-        Path(f"{number}.csv").write_bytes(f"k{delimiter}v{ending}{line}{ending}".encode())
+        (self.directory / f"{number}.csv").write_bytes(f"k{delimiter}v{ending}{line}{ending}".encode())
         return File(number, kind, meant, field, line, options)
 
 
@@ -166,22 +164,30 @@ def verdict(file, theirs, ours, output):
     return None
 
 
-def compare(node, cqlsh, count):
-    session = node.connect(4)
+@pytest.fixture
+def cluster():
+    with OneNode() as cluster:
+        cluster.start()
+        yield cluster
+
+
+def test_both_loaders_store_what_cqlsh_stores(cluster, subtests):
+    session, env = cluster.login(), {"HOME": str(cluster.files), "TZ": "UTC", "PYTHONUTF8": "1"}
     for keyspace in "cqlsh", "copied", "loaded":
         session.execute(f"CREATE KEYSPACE {keyspace} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': 1}}")
         session.execute(f"CREATE TYPE {keyspace}.place (town text, street text)")
         for kind in set(TYPES):
             session.execute(f"CREATE TABLE {keyspace}.t{TYPES.index(kind)} (k int PRIMARY KEY, v {kind})")
-    generator = Generator(SEED)
-    files = [generator.file(number) for number in range(count)]
+    generator = Generator(SEED, cluster.files)
+    files = [generator.file(number) for number in range(FILES)]
     shells = []
     # A COPY of cqlsh sleeps for half a second, and until its timeout if a record has several lines.
     more = " AND NUMPROCESSES = 1 AND CHILDTIMEOUT = 5"
     for part in range(8):
-        Path(f"{part}.cql").write_text("".join(file.copy("cqlsh", more) + "\n" for file in files[part::8]))
-        shells.append(subprocess.Popen([cqlsh, HOST, "-u", "tholos", "-p", "secret", "-f", f"{part}.cql"],
-                                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        (cluster.files / f"{part}.cql").write_text("".join(file.copy("cqlsh", more) + "\n" for file in files[part::8]))
+        shells.append(subprocess.Popen([cqlsh(), cluster.node.address, "-u", "tholos", "-p", "secret", "-f", f"{part}.cql"],
+                                       cwd=cluster.files, env=os.environ | env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        cluster.callback(shells[-1].kill)
     for shell in shells:
         shell.wait()
 
@@ -194,37 +200,13 @@ def compare(node, cqlsh, count):
         theirs, found = stored("cqlsh", file), []
         load = ["load", "--again", "--table", f"loaded.t{TYPES.index(file.type)}", "--with", file.clause(), f"{file.number}.csv"]
         for keyspace, command in ("copied", ["cql", "-e", file.copy("copied")]), ("loaded", load):
-            done = subprocess.run([BIN.resolve() / "tholos", "--host", node.socket, *command], capture_output=True, text=True, check=False)
+            done = cluster.run(*command, on=cluster.node.socket, cwd=cluster.files, env=NO_LOGIN | env)
             ours = stored(keyspace, file)
             found.append((ours, verdict(file, theirs, ours, done.stderr)))
         result = found[0][1] if found[0] == found[1] else None
         verdicts[result] += 1
-        if result is None:
-            print(f"FAILED: {file}\n  cqlsh: {theirs!r}\n  COPY, load: {found}")
-    session.cluster.shutdown()
-    return verdicts
-
-
-def main():
-    cqlsh, count = Path(sys.argv[1]).absolute(), int(sys.argv[2]) if sys.argv[2:] else 1000
-    with tempfile.TemporaryDirectory() as directory:
-        node = Node(directory + "/node")
-        os.chdir(directory)
-        os.environ.update(HOME=directory, TZ="UTC", PYTHONUTF8="1")
-        try:
-            verdicts = compare(node, cqlsh, count)
-        finally:
-            node.process.kill()
-            node.process.wait()
-    failed = verdicts.pop(None, 0)
-    for name, files in verdicts.most_common():
-        print(f"{files:6} {name}")
-    if verdicts["equal"] < count / 4:
-        print("FAILED: so few rows are equal that cqlsh has probably not run")
-        failed += 1
-    print(f"{verdicts.total()} passed, {failed} failed")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        with subtests.test(file=file.number):
+            assert result, f"{file}\n  cqlsh: {theirs!r}\n  COPY, load: {found}"
+    for name, number in verdicts.most_common():
+        print(f"{number:6} {name or 'unexplained'}")
+    assert verdicts["equal"] >= FILES / 4, "so few rows are equal that cqlsh has probably not run"
