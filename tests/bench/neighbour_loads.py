@@ -8,7 +8,8 @@ from collections.abc import Awaitable, Callable
 from random import randrange
 from typing import NamedTuple
 
-from raw_clients import PASSWORD, Connection, Failed, Login, int32, int64, packed
+from bench.raw_clients import Connection, Failed, Login, int32, int64, packed
+from harness import PASSWORD
 
 PARTITIONS, FILES, VECTORS, DIMENSIONS = 4000, 32, 20_000, 256
 SHARES = {"major": 1000, "minor": 250}
@@ -131,8 +132,9 @@ PROBES = {
 
 
 async def create_tables(c: Connection, replication_factor: int) -> None:
+    replication = f"{{'class': 'SimpleStrategy', 'replication_factor': {replication_factor}}}"
     for keyspace in "light", "heavy":
-        await c.query(f"CREATE KEYSPACE {keyspace} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replication_factor}}}")
+        await c.query(f"CREATE KEYSPACE {keyspace} WITH replication = {replication}")
     for table in "light.users", "light.photos", "heavy.files":
         await c.query(f"CREATE TABLE {table} (id int PRIMARY KEY, v blob)")
     for table in "light.inbox", "heavy.events", "heavy.loaded", "heavy.wide":
@@ -150,8 +152,9 @@ async def create_tables(c: Connection, replication_factor: int) -> None:
 async def create_vectors(c: Connection) -> None:
     await c.query(f"CREATE TABLE heavy.vectors (id int PRIMARY KEY, v vector<float, {DIMENSIONS}>)")
     await c.query("CREATE INDEX ON heavy.vectors (v) USING 'sai'")
+    insert = "INSERT INTO heavy.vectors (id, v) VALUES (?, ?)"
     for first in range(0, VECTORS, 500):
-        await asyncio.gather(*(c.execute("INSERT INTO heavy.vectors (id, v) VALUES (?, ?)", n, vector()) for n in range(first, first + 500)))
+        await asyncio.gather(*(c.execute(insert, n, vector()) for n in range(first, first + 500)))
 
 
 async def create_role(c: Connection, role: str, keyspace: str) -> None:

@@ -7,19 +7,14 @@ import collections
 import contextlib
 import dataclasses
 import struct
-import sys
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any
 
 import grpc
+from harness import PASSWORD
+from tholos.v1 import tholos_pb2 as api
+from tholos.v1.tholos_pb2_grpc import TholosStub
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "client/python"))
-
-from tholos.v1 import tholos_pb2 as api  # noqa: E402
-from tholos.v1.tholos_pb2_grpc import TholosStub  # noqa: E402
-
-PASSWORD = "secret"
 Value = int | bytes  # An int has the CQL type int.
 int16, int32, int64 = (struct.Struct(form).pack for form in (">H", ">i", ">q"))
 
@@ -173,7 +168,8 @@ class NativeConnection(Connection):
     async def _page(self, statement: str | bytes, values: Sequence[Value], page_rows: int, state: bytes) -> bytes:
         opcode, head = (self.QUERY, sized(statement.encode())) if isinstance(statement, str) else (self.EXECUTE, statement)
         flags = bytes([self.VALUES | self.PAGE_SIZE | (self.PAGING_STATE if state else 0)])
-        body = await self._request(opcode, b"".join([head, self.QUORUM, flags, int16(len(values)), packed(values), int32(page_rows), state]))
+        parts = [head, self.QUORUM, flags, int16(len(values)), packed(values), int32(page_rows), state]
+        body = await self._request(opcode, b"".join(parts))
         return body[12:16 + int.from_bytes(body[12:16])] if body[3] == self.ROWS and body[7] & self.HAS_MORE_PAGES else b""
 
     async def _batch(self, prepared_id: bytes, rows: Sequence[Sequence[Value]]) -> None:
