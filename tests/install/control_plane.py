@@ -14,7 +14,8 @@ import traceback
 import urllib.error
 import urllib.request
 
-from pod_network import GATEWAY, PROGRAMS, WORK, eventually, must, run, volume
+from harness import eventually
+from pod_network import GATEWAY, PROGRAMS, WORK, must, run, volume
 from pod_nodes import start_pod
 
 CONTROLLERS = "statefulset,job,disruption,serviceaccount,garbagecollector,namespace,persistentvolume-binder"
@@ -146,7 +147,8 @@ class Kubelet:
             status = {"phase": "Failed" if pod.container.process.returncode else "Succeeded"}
         else:
             ready = not is_real or (not pod.is_job and pod.runs() and pod.container.is_ready())
-            status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(ready), "lastTransitionTime": "2026-01-01T00:00:00Z"}]}
+            status = {"phase": "Running",
+                      "conditions": [{"type": "Ready", "status": str(ready), "lastTransitionTime": "2026-01-01T00:00:00Z"}]}
         if status != pod.status:
             self.plane.call("PATCH", pod.path + "/status", {"status": status})
             pod.status = status
@@ -155,7 +157,8 @@ class Kubelet:
         spec, within = pod.item["spec"], f"/api/v1/namespaces/{pod.namespace}"
 
         def secret_named(name):
-            return {key: base64.b64decode(value).decode() for key, value in self.plane.call("GET", f"{within}/secrets/{name}")["data"].items()}
+            return {key: base64.b64decode(value).decode()
+                    for key, value in self.plane.call("GET", f"{within}/secrets/{name}")["data"].items()}
 
         token = self.plane.call("POST", f"{within}/serviceaccounts/{spec['serviceAccountName']}/token", {"spec": {}})["status"]["token"]
         account = {"token": token, "namespace": pod.namespace, "ca.crt": self.plane.authority}

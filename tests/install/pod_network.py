@@ -21,8 +21,9 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-TREE = Path(__file__).resolve().parent.parent.parent
-PROGRAMS = Path(os.environ.get("THOLOS_BIN", TREE / "build/bin"))
+from harness import BIN, ROOT, eventually
+
+TREE, PROGRAMS = ROOT, BIN
 GATEWAY = "10.77.0.1"
 USER = 7000
 WORK = Path("/run/work")
@@ -37,13 +38,6 @@ def must(*command, **options):
     done = run(*command, **options)
     assert done.returncode == 0, f"{command}: {done.stdout}"
     return done.stdout
-
-
-def eventually(condition, seconds=90):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"not within {seconds} s"
-        time.sleep(0.3)
 
 
 def enter_namespaces():

@@ -3,7 +3,8 @@
 import os
 import re
 
-from pod_network import GATEWAY, Container, eventually, volume
+from harness import eventually
+from pod_network import GATEWAY, Container, volume
 
 SOCKET = "/var/lib/tholos/tholos.sock"
 ROWS = 200
