@@ -1,4 +1,7 @@
-"""Both servers have default settings and the same rows, in files that the page cache holds. Each figure is the median of five reads after one."""
+"""Both servers have default settings and the same rows, in files that the page cache holds.
+
+Each figure is the median of five reads after one.
+"""
 import contextlib
 import os
 import resource
@@ -33,7 +36,8 @@ def orders(count):
 
 
 def cpu_of(pids):
-    return sum(sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15])) for pid in pids) / os.sysconf("SC_CLK_TCK")
+    ticks = sum(sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15])) for pid in pids)
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 def own_cpu():
@@ -51,11 +55,13 @@ def measure(read, pids, count):
 
 
 def line(name, times, rival):
-    print(f"| {name} | {times[0]:.2f} | {times[1]:.2f} | {sum(times[:2]):.2f} | {sum(times[:2]) / sum(rival[:2]):.2f} | {times[2]:.2f} |", flush=True)
+    print(f"| {name} | {times[0]:.2f} | {times[1]:.2f} | {sum(times[:2]):.2f} | {sum(times[:2]) / sum(rival[:2]):.2f} | {times[2]:.2f} |",
+          flush=True)
 
 
 def from_postgresql(rows):
-    with postgresql() as (address, pid), adbc_driver_postgresql.dbapi.connect(address, autocommit=True) as connection, connection.cursor() as cursor:
+    with (postgresql() as (address, pid), adbc_driver_postgresql.dbapi.connect(address, autocommit=True) as connection,
+          connection.cursor() as cursor):
         cursor.adbc_ingest("orders", rows)
         for statement in "ALTER TABLE orders ADD PRIMARY KEY (id)", "VACUUM (FREEZE, ANALYZE) orders", "CHECKPOINT":
             cursor.execute(statement)
@@ -71,7 +77,8 @@ def loaded(nodes, key, file):
         return sum(node.cpu_seconds() for node in cluster.nodes) - before
 
     with Cluster(shards=None) as cluster, tholos.connect(cluster.start(nodes)[0].address) as db:
-        keyspace_on(db, "bench", nodes).execute(f"CREATE TABLE orders (id bigint, customer int, amount double, note text, placed timestamp, PRIMARY KEY ({key}))")
+        keyspace_on(db, "bench", nodes).execute(
+            f"CREATE TABLE orders (id bigint, customer int, amount double, note text, placed timestamp, PRIMARY KEY ({key}))")
         cluster.tool("load", "--table", "bench.orders", file)
         for node in cluster.nodes:
             cluster.tool("flush", on=node)
@@ -91,7 +98,8 @@ def main():
                 with loaded(nodes, key, file) as (cluster, db):
                     times = measure(lambda: db.arrow(SELECT).read_all(), lambda: [node.process.pid for node in cluster.nodes], count)
                     line(f"{'One node' if nodes == 1 else f'{nodes} nodes at QUORUM'}, {shape}", times, rival)
-                    memory = memory or [subprocess.check_output([sys.executable, "-c", STREAM, cluster.addresses[0], select], text=True).split()
+                    memory = memory or [subprocess.check_output([sys.executable, "-c", STREAM, cluster.addresses[0], select],
+                                                                text=True).split()
                                         for select in (f"{SELECT} WHERE token(id) > {(1 << 63) // 10 * 8}", SELECT)]
     for streamed, kibibytes in memory:
         print(f"A client that streams {int(streamed):,} rows has at most {int(kibibytes) >> 10} MiB.")

@@ -32,8 +32,10 @@ QUERIES = [
     """SELECT * FROM (SELECT category, product, rank() OVER (PARTITION BY category ORDER BY sum(quantity) DESC) AS place
        FROM orders JOIN products p ON p.id = product GROUP BY category, product) AS ranked WHERE place <= 3""",
     "SELECT id, price FROM products p WHERE price > (SELECT min(price) * 2 FROM products q WHERE q.category = p.category)",
-    "SELECT name FROM customers c WHERE NOT EXISTS (SELECT 1 FROM orders WHERE customer = c.id AND quantity > 8) AND since < DATE '2026-03-01'",
-    """WITH monthly AS (SELECT extract(month FROM placed AT TIME ZONE 'UTC') AS nth, count(DISTINCT customer) AS buyers FROM orders GROUP BY 1)
+    "SELECT name FROM customers c WHERE NOT EXISTS (SELECT 1 FROM orders WHERE customer = c.id AND quantity > 8) "
+    "AND since < DATE '2026-03-01'",
+    """WITH monthly AS (SELECT extract(month FROM placed AT TIME ZONE 'UTC') AS nth, count(DISTINCT customer) AS buyers
+                        FROM orders GROUP BY 1)
        SELECT nth, buyers - lag(buyers) OVER (ORDER BY nth) FROM monthly""",
     """SELECT a.customer, count(*) FROM orders a JOIN orders b ON a.customer = b.customer AND a.id < b.id AND a.product = b.product
        WHERE a.customer BETWEEN 10 AND 60 GROUP BY a.customer""",
@@ -45,11 +47,13 @@ def shop(rng):
     def some(values):
         return [None if rng.random() < 0.02 else value for value in values]
 
-    return {"customers": pa.table({"id": range(300), "name": [f"Zoë {i}'s" for i in range(300)], "country": some(rng.choices(["DE", "JP", "BR"], k=300)),
+    return {"customers": pa.table({"id": range(300), "name": [f"Zoë {i}'s" for i in range(300)],
+                                   "country": some(rng.choices(["DE", "JP", "BR"], k=300)),
                                    "since": [START.date() + dt.timedelta(rng.randrange(99)) for _ in range(300)]}),
             "products": pa.table({"id": range(80), "category": rng.choices("abcde", k=80),
                                   "price": some(decimal.Decimal(rng.randrange(1, 99999)).scaleb(-2) for _ in range(80))}),
-            "orders": pa.table({"customer": [rng.randrange(280) for _ in range(5000)], "id": range(5000), "product": some(rng.choices(range(80), k=5000)),
+            "orders": pa.table({"customer": [rng.randrange(280) for _ in range(5000)], "id": range(5000),
+                                "product": some(rng.choices(range(80), k=5000)),
                                 "placed": [START + dt.timedelta(minutes=rng.randrange(500_000)) for _ in range(5000)],
                                 "quantity": rng.choices(range(1, 10), k=5000)})}
 
@@ -135,7 +139,8 @@ def test_random_filters_give_the_rows_of_the_whole_table(db, events):
     rng, sql, frame, whole = random.Random(SEED), db.duckdb(prefix="live_"), db.polars('"Events"'), pl.from_arrow(events)
     sql.register("copy", events)
     sql.execute("CREATE TABLE stored AS SELECT * FROM copy")
-    literals = {"site": ["", "a", "b", "it's", 'é"', "x" * 70_000], "day": [START.date() + dt.timedelta(i) for i in range(-1, 4)], "n": [-1, 0, 1, 1 << 40],
+    literals = {"site": ["", "a", "b", "it's", 'é"', "x" * 70_000], "day": [START.date() + dt.timedelta(i) for i in range(-1, 4)],
+                "n": [-1, 0, 1, 1 << 40],
                 "at": [START + dt.timedelta(microseconds=i) for i in (0, 1, 999_999, 3_000_000, 3_000_500)], "note": ["a 1", ""]}
 
     def condition(depth):
@@ -151,7 +156,8 @@ def test_random_filters_give_the_rows_of_the_whole_table(db, events):
 
     for _ in range(200):
         where, values, expression = condition(2)
-        live, stored = (sql.execute(f"SELECT site, day, n, note FROM {table} WHERE {where} ORDER BY ALL", values).fetchall() for table in ("live_events", "stored"))
+        live, stored = (sql.execute(f"SELECT site, day, n, note FROM {table} WHERE {where} ORDER BY ALL", values).fetchall()
+                        for table in ("live_events", "stored"))
         assert live == stored, (where, values)
         assert sorted(frame.filter(expression).collect().rows(), key=repr) == sorted(whole.filter(expression).rows(), key=repr), expression
 
@@ -252,7 +258,8 @@ def test_a_program_ends_after_it_has_read_part_of_a_table(db, node, events):
     program = f"""import tholos
 db = tholos.connect({node.address!r}, keyspace={db._shared.keyspace!r}, timeout=60)
 sql, reader = db.duckdb(page_size=1), db.arrow('SELECT * FROM "Events"', page_size=1)
-print(len(sql.sql("SELECT * FROM events LIMIT 1").to_arrow_table()), db.polars('"Events"', page_size=1).head(1).collect().height, len(reader.read_next_batch()))"""
+print(len(sql.sql("SELECT * FROM events LIMIT 1").to_arrow_table()), db.polars('"Events"', page_size=1).head(1).collect().height,
+      len(reader.read_next_batch()))"""
     ran = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=120, check=False)
     assert (ran.returncode, ran.stdout, ran.stderr) == (0, "1 1 1\n", "")
 
@@ -266,6 +273,7 @@ def test_the_examples_of_the_manual(cluster, node, tmp_path, page):
     blocks = re.findall("(?s)```python\n(.*?)```\n(?:```text\n(.*?)```)?", (ROOT / "docs" / page).read_text())
     assert len(blocks) > 2
     script = "\n".join(code for code, _ in blocks).replace("127.0.0.1", node.address)
-    printed = subprocess.check_output([sys.executable, "-c", script], cwd=tmp_path, text=True, env={**os.environ, "MPLCONFIGDIR": str(tmp_path)})
+    printed = subprocess.check_output([sys.executable, "-c", script], cwd=tmp_path, text=True,
+                                      env={**os.environ, "MPLCONFIGDIR": str(tmp_path)})
     assert re.fullmatch("(?s)" + re.escape("".join(text for _, text in blocks)).replace(r"\.\.\.", ".*"), printed), printed
     assert page.startswith("reference") or next(tmp_path.glob("*.png")).stat().st_size > 5000

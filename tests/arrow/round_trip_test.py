@@ -23,7 +23,8 @@ def with_leaves(value, tree, convert):
     if value is None or not parts:
         return value if value is None else convert(value, kind)
     if kind == "map":
-        return [(with_leaves(key, parts[0], convert), with_leaves(each, parts[1], convert)) for key, each in getattr(value, "items", lambda: value)()]
+        return [(with_leaves(key, parts[0], convert), with_leaves(each, parts[1], convert))
+                for key, each in getattr(value, "items", lambda: value)()]
     return [with_leaves(each, parts[at % len(parts)], convert) for at, each in enumerate(value)]
 
 
@@ -54,7 +55,8 @@ def fill(db, depth, convert):
         db.execute(f"CREATE TABLE {table} (k int PRIMARY KEY, {', '.join(map(' '.join, zip(names, texts, strict=True)))})")
     values = [[None if rng.random() < 0.15 else random_value(rng, tree) for tree in trees] for _ in range(ROWS)]
     db.execute_many(f"INSERT INTO t (k, {', '.join(names)}) VALUES (?{', ?' * len(names)})",
-                    [[k, *(with_leaves(value, tree, convert) for value, tree in zip(row, trees, strict=True))] for k, row in enumerate(values)])
+                    [[k, *(with_leaves(value, tree, convert) for value, tree in zip(row, trees, strict=True))]
+                     for k, row in enumerate(values)])
     return names, trees
 
 
@@ -72,7 +74,8 @@ def with_strings(db, select, tree):
     rng = random.Random(SEED)
 
     def as_string(value, kind):
-        if kind in ("duration", "time", "float", "double") or (kind in ("timestamp", "date") and isinstance(value, int)) or rng.random() < 0.5:
+        if (kind in ("duration", "time", "float", "double") or (kind in ("timestamp", "date") and isinstance(value, int))
+                or rng.random() < 0.5):
             return value
         return "0x" + value.hex() if kind == "blob" else str(value)
 

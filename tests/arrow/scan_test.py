@@ -44,9 +44,11 @@ def test_statements_give_the_rows_of_execute(db):
                            ("SELECT * FROM by_c", []), ("SELECT p FROM t WHERE token(p) > ? AND token(p) <= ?", [-1 << 60, 1 << 62])]:
         assert sorted(tuples(db.arrow(select, values, page_size=37))) == sorted(db.execute(select, values)) != [], select
     for select in ["SELECT * FROM t LIMIT 50", "SELECT * FROM t WHERE p = 39 ORDER BY c DESC", "SELECT p, count(*) FROM t GROUP BY p",
-                   "SELECT v FROM t WHERE p = 3 AND c = 1", "SELECT cluster_name FROM system.local", "SELECT JSON * FROM t WHERE p IN (5, 6)"]:
+                   "SELECT v FROM t WHERE p = 3 AND c = 1", "SELECT cluster_name FROM system.local",
+                   "SELECT JSON * FROM t WHERE p IN (5, 6)"]:
         assert tuples(db.arrow(select, page_size=7)) == list(db.execute(select)) != [], select
-    assert db.arrow("SELECT * FROM t WHERE p = -1").read_all() == pa.schema({"p": pa.int32(), "c": pa.int32(), "v": pa.string()}).empty_table()
+    empty = pa.schema({"p": pa.int32(), "c": pa.int32(), "v": pa.string()}).empty_table()
+    assert db.arrow("SELECT * FROM t WHERE p = -1").read_all() == empty
 
 
 def is_readable(db, select):
@@ -58,9 +60,11 @@ def is_readable(db, select):
 
 def test_mistakes_are_refused_and_nothing_is_written(db):
     fill(db)
-    for call, error in [(lambda: db.arrow("DELETE FROM t WHERE p = 1"), ValueError), (lambda: db.arrow("SELECT x FROM t"), tholos.InvalidRequestError),
+    for call, error in [(lambda: db.arrow("DELETE FROM t WHERE p = 1"), ValueError),
+                        (lambda: db.arrow("SELECT x FROM t"), tholos.InvalidRequestError),
                         (lambda: db.arrow("SELECT * FROM t WHERE p = ?", ["a"]), tholos.InvalidRequestError),
-                        (lambda: db.arrow("SELECT * FROM t", pagesize=1), TypeError), (lambda: db.arrow("SELECT * FROM t", concurrency=0), ValueError)]:
+                        (lambda: db.arrow("SELECT * FROM t", pagesize=1), TypeError),
+                        (lambda: db.arrow("SELECT * FROM t", concurrency=0), ValueError)]:
         with pytest.raises(error):
             call()
     for statement, values, fields in [
@@ -80,7 +84,8 @@ def test_mistakes_are_refused_and_nothing_is_written(db):
 
 def test_a_scan_keeps_its_keyspace_values_and_columns(db):
     values, name = [30], db._shared.keyspace
-    reader, doomed = fill(db).arrow("SELECT * FROM t WHERE c > ? ALLOW FILTERING", values, page_size=5), db.arrow("SELECT * FROM t", page_size=5)
+    reader = fill(db).arrow("SELECT * FROM t WHERE c > ? ALLOW FILTERING", values, page_size=5)
+    doomed = db.arrow("SELECT * FROM t", page_size=5)
     first = reader.read_next_batch()
     values[0] = 0
     db.execute("ALTER TABLE t ADD a int")
@@ -130,7 +135,8 @@ def test_ten_times_the_rows_stream_in_the_same_memory(db, node):
     db.execute("CREATE TABLE t (k int PRIMARY KEY, v blob)")
     program = f"""import resource, tholos
 db = tholos.connect({node.address!r}, keyspace={db._shared.keyspace!r}, timeout=60)
-print(sum(batch.num_rows for batch in db.arrow("SELECT * FROM t")), [line for line in open("/proc/self/status") if "VmHWM" in line][0].split()[1])"""
+print(sum(batch.num_rows for batch in db.arrow("SELECT * FROM t")),
+      [line for line in open("/proc/self/status") if "VmHWM" in line][0].split()[1])"""
     peaks = []
     for rows in 2_000, 20_000:
         db.execute_many("INSERT INTO t (k, v) VALUES (?, ?)", ([k, bytes(10_000)] for k in range(rows)))

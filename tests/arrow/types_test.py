@@ -16,8 +16,8 @@ from tholos._values import decode_time, encode_time
 
 EXACT = decimal.Context(prec=200)
 BITS = {"tinyint": 8, "smallint": 16, "int": 32, "bigint": 64}
-SIMPLE = [*BITS, "ascii", "text", "blob", "boolean", "float", "double", "decimal", "varint", "timestamp", "date", "time", "uuid", "timeuuid",
-          "inet", "duration"]
+SIMPLE = [*BITS, "ascii", "text", "blob", "boolean", "float", "double", "decimal", "varint", "timestamp", "date", "time", "uuid",
+          "timeuuid", "inet", "duration"]
 EPOCH = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
 
 
@@ -85,7 +85,8 @@ def plain_of_row(value, tree):
     if value is None:
         return None
     if kind == "map":
-        return sorted(([plain_of_row(k, parts[0]), plain_of_row(v, parts[1])] for k, v in (value.items() if isinstance(value, dict) else value)), key=repr)
+        return sorted(([plain_of_row(k, parts[0]), plain_of_row(v, parts[1])]
+                       for k, v in (value.items() if isinstance(value, dict) else value)), key=repr)
     if kind in ("tuple", "udt"):
         return [plain_of_row(each, part) for each, part in zip(value, parts, strict=True)]
     if parts:
@@ -95,8 +96,8 @@ def plain_of_row(value, tree):
         return (value - EPOCH) // dt.timedelta(milliseconds=1)
     if isinstance(value, dt.date):
         return (value - EPOCH.date()).days
-    convert = {"time": lambda: int.from_bytes(encode_time(value)), "decimal": lambda: value.as_integer_ratio(), "duration": lambda: list(value),
-               "float": lambda: repr(value), "double": lambda: repr(value)}
+    convert = {"time": lambda: int.from_bytes(encode_time(value)), "decimal": lambda: value.as_integer_ratio(),
+               "duration": lambda: list(value), "float": lambda: repr(value), "double": lambda: repr(value)}
     return convert.get(kind, lambda: value)()
 
 

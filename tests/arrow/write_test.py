@@ -14,19 +14,25 @@ import pytest
 import tholos
 
 ID, NOON = uuid.UUID(int=7), dt.datetime(2026, 1, 2, 12, tzinfo=dt.UTC)
-TABLE = "CREATE TABLE t (k int PRIMARY KEY, name text, n bigint, price decimal, at timestamp, day date, id uuid, tags set<text>, m map<text, int>)"
+TABLE = ("CREATE TABLE t (k int PRIMARY KEY, name text, n bigint, price decimal, at timestamp, day date, id uuid, tags set<text>, "
+         "m map<text, int>)")
 SELECT = "SELECT k, name, n, price, at, day, id, tags, m FROM t"
 EXPECTED = [(1, "a", 5, decimal.Decimal("0.1"), NOON, NOON.date(), ID, {"x", "y"}, {"a": 1}), (2, *[None] * 8)]
 SOURCES = {
-    "pandas": lambda: pd.DataFrame({"K": [1, 2], " Name": pd.Categorical(["a", None]), "n": [5, None], "price": [0.1, None], "id": [ID, None],
+    "pandas": lambda: pd.DataFrame({"K": [1, 2], " Name": pd.Categorical(["a", None]), "n": [5, None],
+                                    "price": [0.1, None], "id": [ID, None],
                                     "at": pd.to_datetime(["2026-01-02 12:00", None]), "day": pd.to_datetime(["2026-01-02", None]),
                                     "tags": [["y", "x"], None], "m": [{"a": 1}, None]}).set_index("K"),
-    "polars": lambda: pl.DataFrame({"k": [1, 2], "name": pl.Series(["a", None], dtype=pl.Categorical), "n": [5, None], "id": [ID.bytes, None],
+    "polars": lambda: pl.DataFrame({"k": [1, 2], "name": pl.Series(["a", None], dtype=pl.Categorical), "n": [5, None],
+                                    "id": [ID.bytes, None],
                                     "price": [decimal.Decimal("0.1"), None], "at": [NOON, None], "day": [NOON.date(), None],
                                     "tags": [["x", "y"], None], "m": [[{"key": "a", "value": 1}], None]}),
-    "duckdb": lambda: duckdb.sql(f"""SELECT 1 AS k, 'a' AS name, 5::HUGEINT AS n, 0.1 AS price, TIMESTAMPTZ '2026-01-02 13:00:00+01' AS "at",
-                                     DATE '2026-01-02' AS day, UUID '{ID}' AS id, ['x', 'y'] AS tags, MAP {{'a': 1}} AS m UNION ALL BY NAME SELECT 2 AS k"""),
-    "text": lambda: pa.table({"k": ["1", "2"], "name": ["a", None], "n": [" 5", None], "price": ["0.1", None], "at": ["2026-01-02 13:00+01", None],
+    "duckdb": lambda: duckdb.sql(f"""SELECT 1 AS k, 'a' AS name, 5::HUGEINT AS n, 0.1 AS price,
+                                     TIMESTAMPTZ '2026-01-02 13:00:00+01' AS "at",
+                                     DATE '2026-01-02' AS day, UUID '{ID}' AS id, ['x', 'y'] AS tags, MAP {{'a': 1}} AS m
+                                     UNION ALL BY NAME SELECT 2 AS k"""),
+    "text": lambda: pa.table({"k": ["1", "2"], "name": ["a", None], "n": [" 5", None], "price": ["0.1", None],
+                              "at": ["2026-01-02 13:00+01", None],
                               "day": ["2026-1-2", None], "id": [str(ID), None], "tags": ["{'x', 'y'}", None], "m": ['{"a": 1}', None]}),
 }
 
@@ -66,7 +72,8 @@ def test_refused_rows_are_named_and_the_others_written(db):
 def test_data_of_another_shape_writes_nothing(db):
     db.execute(TABLE)
     for data, error, cause in [(pa.table({"k": [1], "nome": ["a"]}), ValueError, "nome"), (pa.table({"n": [1]}), ValueError, "lacks k"),
-                               (pa.table({"k": [1], "K": [2]}), ValueError, "twice"), (pa.table({"k": [1], "n": [NOON]}), TypeError, "column n"),
+                               (pa.table({"k": [1], "K": [2]}), ValueError, "twice"),
+                               (pa.table({"k": [1], "n": [NOON]}), TypeError, "column n"),
                                ([{"k": 1}], TypeError, "not list"), ("rows.parquet", TypeError, "not str")]:
         with pytest.raises(error, match=cause):
             db.write_arrow("t", data)
@@ -126,13 +133,15 @@ def test_fields_go_by_their_names(db):
         db.write_arrow("t", data)
         assert list(db.execute("SELECT m, s, pair, nested FROM t")) == [
             ({NOON.date(): "a', '2026-01-03': 'b"}, ("it's", NOON.date()), ("a", "b"), [[1, 2]])]
-    assert list(refusals(db, pd.DataFrame([{"k": 1, "m": [{"Name": "2026-01-02", "Value": "a"}]}, {"k": 2, "nested": ["[1], [2]"]}]))) == [0, 1]
+    assert list(refusals(db, pd.DataFrame([{"k": 1, "m": [{"Name": "2026-01-02", "Value": "a"}]},
+                                           {"k": 2, "nested": ["[1], [2]"]}]))) == [0, 1]
     db.execute("UPDATE t SET s = ? WHERE k = 1", [{"zipCode": "5003"}])
     assert db.execute("SELECT s FROM t").one()[0] == ("5003", None)
 
 
 @pytest.mark.parametrize(("cql", "value", "cause"), [
-    ("double", decimal.Decimal("1E+400"), "1E+400"), ("list<date>", "[20260102]", "no unit"), ("map<text, timestamp>", '{"a": 20260102}', "no unit"),
+    ("double", decimal.Decimal("1E+400"), "1E+400"), ("list<date>", "[20260102]", "no unit"),
+    ("map<text, timestamp>", '{"a": 20260102}', "no unit"),
     ("list<int>", [1, None], "null"), ("map<text, int>", [("a", 1), ("a", 2)], "twice")])
 def test_a_value_that_would_change_is_refused(db, cql, value, cause):
     db.execute(f"CREATE TABLE t (k int PRIMARY KEY, v {cql})")
@@ -181,10 +190,12 @@ def test_each_object_of_a_data_frame_keeps_its_value(db):
     db.execute("CREATE TYPE visit (at timestamp, n int)")
     db.execute("CREATE TABLE t (k int PRIMARY KEY, at timestamp, big varint, m map<int, timestamp>, l list<timestamp>, v visit)")
     midnight, day = NOON.replace(hour=0), NOON.date()
-    columns = {"at": [day, NOON, "2026-01-02 13:00+01", pd.NaT], "big": [1 << 100, 2.0, float("nan"), "7"], "l": [[day, NOON], None, (NOON,), pd.NA],
+    columns = {"at": [day, NOON, "2026-01-02 13:00+01", pd.NaT], "big": [1 << 100, 2.0, float("nan"), "7"],
+               "l": [[day, NOON], None, (NOON,), pd.NA],
                "m": [[(1, day), (2, NOON)], {3: NOON}, None, []], "v": [{"at": day}, {"at": NOON, "n": 1.0}, None, None]}
     db.write_arrow("t", pd.DataFrame({"k": range(4), **{name: pd.Series(values, dtype=object) for name, values in columns.items()}}))
-    expected = [(0, midnight, 1 << 100, {1: midnight, 2: NOON}, [midnight, NOON], (midnight, None)), (1, NOON, 2, {3: NOON}, None, (NOON, 1)),
+    expected = [(0, midnight, 1 << 100, {1: midnight, 2: NOON}, [midnight, NOON], (midnight, None)),
+                (1, NOON, 2, {3: NOON}, None, (NOON, 1)),
                 (2, NOON, None, None, [NOON], None), (3, None, 7, None, None, None)]
     assert sorted(db.execute("SELECT k, at, big, m, l, v FROM t")) == expected
     db.write_arrow("t", db.arrow("SELECT * FROM t").read_pandas())

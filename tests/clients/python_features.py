@@ -205,7 +205,8 @@ def test_execute_many_names_the_rows_that_failed(db):
     with pytest.raises(tholos.FailedRowsError, match="2 of 1000 rows failed. Row 3") as caught:
         db.execute_many(INSERT, rows())
     failures = pickle.loads(pickle.dumps(caught.value)).failures
-    assert [(number, values, type(error)) for number, values, error in failures] == [(k, [k, k], tholos.InvalidRequestError) for k in (3, 700)]
+    assert [(number, values, type(error)) for number, values, error in failures] == [
+        (k, [k, k], tholos.InvalidRequestError) for k in (3, 700)]
     assert db.execute("SELECT count(*) FROM t").one()[0] == 998
     with pytest.raises(tholos.FailedRowsError, match="1 of 2 rows failed. Row 1: the condition"):
         db.execute_many(INSERT + " IF NOT EXISTS", [[3, "a"], [4, "a"]])
@@ -285,7 +286,8 @@ class Person:
 
 def test_records_bind_and_return_by_name(db):
     db.execute("CREATE TYPE place (street text, city text)")
-    db.execute("CREATE TABLE people (id int PRIMARY KEY, home place, former list<frozen<place>>, visits map<frozen<place>, int>, later int)")
+    db.execute("CREATE TABLE people (id int PRIMARY KEY, home place, former list<frozen<place>>, "
+               "visits map<frozen<place>, int>, later int)")
     people = [Person(1, Place("a", "b"), [Place("c")], {Place("d"): 2}), Person(2, None, [], {})]
     db.execute_many("INSERT INTO people (visits, former, id, home) VALUES (?, ?, ?, ?)", people)
     assert list(db.execute("SELECT * FROM people WHERE id IN (1, 2)").into(Person)) == people
@@ -307,7 +309,8 @@ def test_records_bind_and_return_by_name(db):
     ("boolean", numpy.True_, True), ("int", numpy.int64(7), 7), ("varint", numpy.uint64(2**63), 2**63), ("decimal", numpy.int8(3), 3),
     ("float", numpy.float32(0.5), 0.5), ("text", numpy.str_("é"), "é"), ("timestamp", numpy.datetime64("NaT", "s"), None),
     ("timestamp", numpy.datetime64("2024-02-29T01:02:03.004", "ns"), dt.datetime(2024, 2, 29, 1, 2, 3, 4000, dt.UTC)),
-    ("timestamp", numpy.int64(-1), dt.datetime(1969, 12, 31, 23, 59, 59, 999000, dt.UTC)), ("date", numpy.datetime64("2024-02-29"), dt.date(2024, 2, 29)),
+    ("timestamp", numpy.int64(-1), dt.datetime(1969, 12, 31, 23, 59, 59, 999000, dt.UTC)),
+    ("date", numpy.datetime64("2024-02-29"), dt.date(2024, 2, 29)),
     ("duration", numpy.timedelta64(90, "s"), tholos.Duration(nanoseconds=90 * 10**9)),
     ("vector<float, 2>", numpy.array([1, 0.5], "float32"), [1, 0.5]), ("list<boolean>", numpy.array([True, False]), [True, False]),
     ("list<date>", numpy.array(["2024-01-01"], "datetime64[D]"), [dt.date(2024, 1, 1)])])
@@ -341,7 +344,8 @@ def test_spans_have_no_values(tholos_node, settings):
     instrumentor.uninstrument()
     spans = exporter.get_finished_spans()[:-1]
     assert [(each.name, each.attributes["db.query.text"].strip(), each.status.is_ok) for each in spans] == [
-        ("INSERT", INSERT, True), ("UPDATE", 'UPDATE t SET "v" = ? WHERE k = ?', False), ("SELECT", "SELECT v2 FROM t WHERE k IN (?, ?, ?, ?, ?", False)]
+        ("INSERT", INSERT, True), ("UPDATE", 'UPDATE t SET "v" = ? WHERE k = ?', False),
+        ("SELECT", "SELECT v2 FROM t WHERE k IN (?, ?, ?, ?, ?", False)]
     assert all(each.parent == parent.get_span_context() and "secret" not in each.to_json() for each in spans)
 
 
