@@ -3,7 +3,7 @@
 // This is the most frequent read, and most of what a SelectPlan prepares (pages, limits, filters, a read
 // command) is of no use to it. If the node's own replica can answer alone (Coordinator::PeekRow), this
 // plan copies the cells into the result. Otherwise it gives the coordinator one read. The SelectPlan runs
-// where a warning or a paging state may be due. Both give the same result; tests/cluster/point_reads compares them.
+// where a warning or a paging state may be due. Both give the same result; tests/cluster/point_reads_test.py compares them.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// Runs the commands of tests/clients/run with the C++ client. The arguments are contact points. A command is a line of
+// Runs the commands of tests/clients/scenarios_test.py with the C++ client. The arguments are contact points. A command is a line of
 // fields between tabs, and its answer is "ok" or "error", followed by such fields.
 //
 //   execute TEXT INTEGER...   the rows of the first page, each with commas between its values

@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// tests/clients/run starts the nodes that the environment names.
+// tests/clients/scenarios_test.py starts the nodes that the environment names.
 func setting(t *testing.T, name string) string {
 	if os.Getenv(name) == "" {
 		t.Skip(name + " is not set")
