@@ -23,7 +23,7 @@ Task<void> Context::YieldToRequests(uint64_t bytes) {
   if (pace_checks.TryTake(clock.Now(), kCheckInterval, kCheckInterval)) {
     base::Loop& home = base::Loop::Current();
     co_await base::SwitchTo(executor.shard(0));
-    uint64_t rate = replica::MoveBytesPerSecond(storage::SharingOf(*engine).WritePressureNow());
+    uint64_t rate = replica::MoveBytesPerSecond(engine->sharing().WritePressureNow());
     if (base::CurrentClientLoad() != base::ClientLoad::kNone)
       rate = std::min(rate, kBytesPerShardBesideClients * executor.shard_count());
     bytes_per_second = rate;

@@ -169,7 +169,7 @@ absl::Duration LogShipper::CommitWait() const {
 // The time comes first: what was acknowledged by then lies before the positions.
 Task<LogShipper::Cursor> LogShipper::CursorOfNow(base::Uuid stream) {
   Cursor cursor{.stream = stream, .micros = context_.clock.WallMicros()};
-  const storage::LogEnds ends = co_await storage::UpkeepOf(*context_.engine).EndsOfLogs();
+  const storage::LogEnds ends = co_await context_.engine->upkeep().EndsOfLogs();
   cursor.layout = ends.layout;
   for (const storage::LogPosition& end : ends.shards)
     cursor.shards.push_back({end.segment, end.offset});

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_set.h"
 #include "cluster/metadata.h"
 
 namespace tholos::cluster {
@@ -91,7 +91,7 @@ void RecordAcquisitions(const Metadata& before, Metadata* next) {
     if (!ranges.ok()) continue;
     const auto old_ranges =
         old->Ranges(keyspace->name).value_or(std::vector<ring::RangeReplicas>());
-    absl::btree_set<ring::NodeId> pending;
+    std::set<ring::NodeId> pending;
     for (const ring::RangeReplicas& range : *ranges)
       pending.insert(range.pending.begin(), range.pending.end());
     for (const ring::NodeId& node : pending) {

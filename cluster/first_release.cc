@@ -61,9 +61,9 @@ absl::Status TakeValue(Key key, std::string_view value, ring::NodeInfo* node) {
 
 }  // namespace
 
-absl::StatusOr<absl::btree_map<ring::NodeId, Member>> DecodePeers(std::string_view body) {
+absl::StatusOr<std::map<ring::NodeId, Member>> DecodePeers(std::string_view body) {
   base::Reader in(body);
-  absl::btree_map<ring::NodeId, Member> peers;
+  std::map<ring::NodeId, Member> peers;
   const size_t count = in.Count(base::kUuidBytes + 1);
   for (size_t i = 0; in.ok() && i < count; ++i) {
     Member member;

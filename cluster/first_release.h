@@ -8,6 +8,7 @@
 //     value: key (1 byte), value (varint length, bytes)
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,6 @@ base::Task<absl::StatusOr<Metadata>> LoadFirstRelease(base::FileSystem& fs, std:
 base::Task<absl::Status> RemoveFirstRelease(base::FileSystem& fs, std::string directory);
 
 // The body of peers.bin.
-absl::StatusOr<absl::btree_map<ring::NodeId, Member>> DecodePeers(std::string_view body);
+absl::StatusOr<std::map<ring::NodeId, Member>> DecodePeers(std::string_view body);
 
 }  // namespace tholos::cluster

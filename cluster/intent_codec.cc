@@ -32,7 +32,7 @@ RingOutcome TakeRingOutcome(base::Reader* in) {
 
 }  // namespace
 
-void PutWeights(std::string* out, const absl::btree_map<ring::NodeId, uint32_t>& weights) {
+void PutWeights(std::string* out, const std::map<ring::NodeId, uint32_t>& weights) {
   base::PutVarint(out, weights.size());
   for (const auto& [id, thousandths] : weights) {
     base::PutUuid(out, id);
@@ -40,8 +40,8 @@ void PutWeights(std::string* out, const absl::btree_map<ring::NodeId, uint32_t>&
   }
 }
 
-absl::btree_map<ring::NodeId, uint32_t> TakeWeights(base::Reader* in) {
-  absl::btree_map<ring::NodeId, uint32_t> weights;
+std::map<ring::NodeId, uint32_t> TakeWeights(base::Reader* in) {
+  std::map<ring::NodeId, uint32_t> weights;
   for (size_t left = in->Count(base::kUuidBytes + 4); left > 0 && in->ok(); --left) {
     const ring::NodeId id = base::TakeUuid(in);
     weights[id] = TakeThousandths(in);

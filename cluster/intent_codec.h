@@ -1,6 +1,7 @@
 // The encodings of intent.h in entries and snapshots (docs/internals/format-metadata-log.md). What is malformed makes the reader fail.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "base/coding.h"
@@ -8,8 +9,8 @@
 
 namespace tholos::cluster {
 
-void PutWeights(std::string* out, const absl::btree_map<ring::NodeId, uint32_t>& weights);
-absl::btree_map<ring::NodeId, uint32_t> TakeWeights(base::Reader* in);
+void PutWeights(std::string* out, const std::map<ring::NodeId, uint32_t>& weights);
+std::map<ring::NodeId, uint32_t> TakeWeights(base::Reader* in);
 
 void PutSettingsEntry(std::string* out, const StoreSettings& store);
 StoreSettings TakeSettingsEntry(base::Reader* in);

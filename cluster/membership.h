@@ -14,11 +14,12 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "base/async/event.h"
 #include "base/async/semaphore.h"
@@ -133,7 +134,7 @@ class Membership {
 
  private:
   struct Answers {
-    absl::btree_map<base::Endpoint, Hello> hellos;
+    std::map<base::Endpoint, Hello> hellos;
     int asked = 0;
     int refused = 0;  // nobody listens there
     absl::Status rejection;
@@ -203,8 +204,8 @@ class Membership {
   NewAddresses new_addresses_;
   PeerCheck peer_check_;
   CopyCheck copy_check_;
-  Metadata::Ptr last_seen_;                                        // by NoteNewAddresses
-  absl::btree_map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when
+  Metadata::Ptr last_seen_;                                 // by NoteNewAddresses
+  std::map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when
   const bool migrates_ =
       local_.of_first_release || (IsMember() && metadata().FormatLevel() < Floor());
   bool founding_ = false;
@@ -218,8 +219,8 @@ class Membership {
   base::Semaphore telling_{1};  // An older record must not overtake a newer one.
   bool rejoining_ = false;
   bool joined_ = false;
-  absl::btree_map<ring::NodeId, base::MonotonicTime> last_alive_;  // while it is the leader
-  base::Event look_;                                               // at who votes
+  std::map<ring::NodeId, base::MonotonicTime> last_alive_;  // while it is the leader
+  base::Event look_;                                        // at who votes
   base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 

@@ -200,8 +200,8 @@ Applied Apply(const Metadata& now, uint64_t index, const Change& change) {
   const std::optional<RingChange> running = next->ring_change;
   AdvanceRingChange(next.get());
   if (feature::kRecovery.WasOnAt(next->FormatLevel())) AdaptSystemKeyspacesAtRest(next.get());
-  absl::erase_if(next->weights,
-                 [&next](const auto& of) { return !next->members.contains(of.first); });
+  std::erase_if(next->weights,
+                [&next](const auto& of) { return !next->members.contains(of.first); });
   FitAccessToMembers(next.get());
   RecordOutcomes(now, change, running, next.get());
   return {std::move(next), std::move(verdict)};

@@ -25,8 +25,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/coding.h"
@@ -84,7 +82,7 @@ struct RingChange {
   bool forced = false;  // what no node has any more is given up
   bool dead = false;    // the node that leaves will never be back
   bool switched = false;
-  absl::btree_set<ring::NodeId> received;  // who has all that it will keep
+  std::set<ring::NodeId> received;  // who has all that it will keep
   // Keyspaces whose replication changes had this one.
   std::map<std::string, std::map<std::string, std::string>> replication_before;
   // The epoch since which each node gets what it gets: it began then, a node was withdrawn, or more came in.
@@ -95,12 +93,12 @@ struct RingChange {
   // Nodes move or are rebuilt while nobody joins or leaves. They keep their tokens until the change is over.
   ring::TokensByNode tokens_after;
   bool evens_out = false;  // that is what they move for
-  absl::btree_map<ring::NodeId, ring::Refetch> rebuilds;
+  std::map<ring::NodeId, ring::Refetch> rebuilds;
   // These leaving nodes are dead, while others are not. `dead` is set instead once all of them are.
-  absl::btree_set<ring::NodeId> declared_dead;
+  std::set<ring::NodeId> declared_dead;
   uint64_t first_began = 0;  // It is set once the change has started again, and `began` is later.
   bool unattended = false;   // RemoveUnattended began it.
-  absl::btree_map<ring::NodeId, uint32_t> weights_after;  // Move::weights
+  std::map<ring::NodeId, uint32_t> weights_after;  // Move::weights
 
   // Operators know the change by this.
   uint64_t id() const { return first_began != 0 ? first_began : began; }
@@ -122,27 +120,27 @@ struct Metadata {
   uint64_t schema_epoch = 0;
   uint64_t members_epoch = 0;
   std::string cluster_name;
-  absl::btree_map<ring::NodeId, Member> members;
+  std::map<ring::NodeId, Member> members;
   data::Schema::Ptr schema = std::make_shared<const data::Schema>();
   std::optional<RingChange> ring_change;
-  absl::btree_map<ring::NodeId, Turn> turns;  // of members that wait for them
+  std::map<ring::NodeId, Turn> turns;  // of members that wait for them
   // Somebody has chosen tokens, or has cancelled their shifting: they are not shifted unasked until nodes come or go.
   bool tokens_pinned = false;
-  absl::btree_set<ring::NodeId> cancelled;  // members whose last move or rebuild was
+  std::set<ring::NodeId> cancelled;  // members whose last move or rebuild was
   std::shared_ptr<const Acquisitions> acquisitions = std::make_shared<const Acquisitions>();
   // A change went on without this member, which lacks ranges of this keyspace until it is rebuilt.
-  absl::btree_set<std::pair<ring::NodeId, std::string>> unstreamed;
+  std::set<std::pair<ring::NodeId, std::string>> unstreamed;
   // The backup schedule and the last good backup, encoded (backup/schedule.h).
   std::string backups;
   // The types that dropped columns had (data/schema/type_history.h). Null: there are none.
   std::shared_ptr<const data::TypeHistory> type_history;
   StoredSettings settings;
-  absl::btree_map<ring::NodeId, NodeWeight> weights;  // of the members that were given one
+  std::map<ring::NodeId, NodeWeight> weights;  // of the members that were given one
   // The oldest comes first. Snapshots have them only from level 13 on, so nodes may differ in earlier ones.
   std::vector<RingOutcome> outcomes;
   RoleBook::Ptr roles = RoleBook::Empty();
   // What each member must demand of clients. It is empty until one demands anything.
-  absl::btree_map<ring::NodeId, Access> access;
+  std::map<ring::NodeId, Access> access;
   // The ids of the master keys that the nodes have used, the present one last. It is empty unless the cluster encrypts.
   std::vector<uint64_t> master_keys;
   int64_t encrypted_micros = 0;  // since when it does
@@ -246,7 +244,7 @@ struct Move {
   ring::TokensByNode tokens;
   bool evens_out = false;  // they come of ring::EvenOut
   // The nodes get these weights with the tokens, so that rebalancing keeps a share that was set by hand.
-  absl::btree_map<ring::NodeId, uint32_t> weights;
+  std::map<ring::NodeId, uint32_t> weights;
 };
 // A member fetches anew what it keeps. Any number do so side by side.
 struct Rebuild {
@@ -257,7 +255,7 @@ struct Rebuild {
 // Its moves and rebuilds are cancelled.
 struct Preempt {
   uint64_t members_epoch = 0;
-  absl::btree_set<ring::NodeId> nodes;
+  std::set<ring::NodeId> nodes;
 };
 // The running change does not wait until this member, which is down, has received its data.
 struct Excuse {
@@ -284,7 +282,7 @@ struct SetWeight {
 // all nodes that join or leave do, and the rest of the change is cancelled.
 struct GiveWay {
   uint64_t plan = 0;
-  absl::btree_set<ring::NodeId> joining;
+  std::set<ring::NodeId> joining;
 };
 // The removal of a dead node begins at once, and is never forced.
 struct RemoveUnattended {

@@ -138,13 +138,13 @@ std::map<std::string, std::string> TakeText(base::Reader* in) {
   return values;
 }
 
-void PutIds(std::string* out, const absl::btree_set<ring::NodeId>& nodes) {
+void PutIds(std::string* out, const std::set<ring::NodeId>& nodes) {
   base::PutVarint(out, nodes.size());
   for (const ring::NodeId& node : nodes) base::PutUuid(out, node);
 }
 
-absl::btree_set<ring::NodeId> TakeIds(base::Reader* in) {
-  absl::btree_set<ring::NodeId> nodes;
+std::set<ring::NodeId> TakeIds(base::Reader* in) {
+  std::set<ring::NodeId> nodes;
   for (size_t left = in->Count(base::kUuidBytes); left > 0 && in->ok(); --left)
     nodes.insert(base::TakeUuid(in));
   return nodes;
@@ -225,7 +225,7 @@ RingChange TakeRingChange(base::Reader* in) {
   return change;
 }
 
-void PutTurns(std::string* out, const absl::btree_map<ring::NodeId, Turn>& turns) {
+void PutTurns(std::string* out, const std::map<ring::NodeId, Turn>& turns) {
   base::PutVarint(out, turns.size());
   for (const auto& [id, turn] : turns) {
     base::PutUuid(out, id);
@@ -235,8 +235,8 @@ void PutTurns(std::string* out, const absl::btree_map<ring::NodeId, Turn>& turns
   }
 }
 
-absl::btree_map<ring::NodeId, Turn> TakeTurns(base::Reader* in) {
-  absl::btree_map<ring::NodeId, Turn> turns;
+std::map<ring::NodeId, Turn> TakeTurns(base::Reader* in) {
+  std::map<ring::NodeId, Turn> turns;
   for (size_t left = in->Count(base::kUuidBytes + 1); left > 0 && in->ok(); --left) {
     Turn& turn = turns[base::TakeUuid(in)];
     const uint8_t flags = in->U8();
@@ -290,7 +290,7 @@ void PutRecovery(std::string* out, const Metadata& value) {
 
 void TakeRecovery(base::Reader* in, Metadata* value) {
   value->acquisitions = std::make_shared<const Acquisitions>(TakeAcquisitions(in));
-  absl::btree_set<ring::NodeId> declared_dead = TakeIds(in);
+  std::set<ring::NodeId> declared_dead = TakeIds(in);
   if (value->ring_change.has_value()) value->ring_change->declared_dead = std::move(declared_dead);
   for (size_t left = in->Count(base::kUuidBytes + 1); left > 0 && in->ok(); --left) {
     const ring::NodeId node = base::TakeUuid(in);

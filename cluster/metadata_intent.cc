@@ -22,7 +22,7 @@ Turn TurnToRepeat(const Metadata& now, const ring::NodeInfo& node) {
   return turn;
 }
 
-absl::Status DeferJoins(const absl::btree_set<ring::NodeId>& nodes, const RingChange& change,
+absl::Status DeferJoins(const std::set<ring::NodeId>& nodes, const RingChange& change,
                         Metadata* next) {
   for (const ring::NodeId& id : nodes) {
     const auto member = next->members.find(id);
@@ -101,7 +101,7 @@ absl::Status PutSetWeight(const SetWeight& set, Metadata* next) {
 absl::Status PutGiveWay(const GiveWay& way, Metadata* next) {
   THOLOS_ASSIGN_OR_RETURN(const RingChange* change, FindRingChange(way.plan, next));
   if (!way.joining.empty()) return DeferJoins(way.joining, *change, next);
-  absl::btree_map<ring::NodeId, Turn> again;
+  std::map<ring::NodeId, Turn> again;
   for (const auto& [id, member] : next->members) {
     const ring::NodeInfo& node = member.node;
     const bool is_replaced =

@@ -6,12 +6,12 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "base/async/task.h"
 #include "base/random.h"
 #include "cluster/cluster_id.h"
@@ -62,9 +62,9 @@ class MetadataLog final : private raft::StateMachine {
   base::RandomStream ids_;
   ClusterId cluster_id_;
   Metadata::Ptr metadata_ = std::make_shared<const Metadata>();
-  absl::btree_map<base::Uuid, std::optional<Outcome>> proposed_;
+  std::map<base::Uuid, std::optional<Outcome>> proposed_;
   std::vector<Observer> observers_;
-  absl::btree_map<uint64_t, uint64_t> value_hashes_;  // of the latest epochs
+  std::map<uint64_t, uint64_t> value_hashes_;  // of the latest epochs
   std::unique_ptr<raft::ReplicatedLog> log_;
 };
 

@@ -24,7 +24,7 @@ absl::Status CheckMayMove(const Metadata& now, const ring::NodeId& id) {
 }
 
 absl::Status CheckTokens(const Metadata& now, const ring::TokensByNode& tokens) {
-  absl::btree_map<data::Token, const ring::NodeInfo*> owners;
+  std::map<data::Token, const ring::NodeInfo*> owners;
   for (const auto& [id, member] : now.members) {
     if (tokens.contains(id)) continue;
     for (const data::Token token : member.node.tokens) owners[token] = &member.node;
@@ -128,8 +128,8 @@ void EndMoves(bool done, Metadata* next) {
       next->tokens_pinned = true;
     }
   }
-  absl::erase_if(next->cancelled,
-                 [next](const ring::NodeId& id) { return !next->members.contains(id); });
+  std::erase_if(next->cancelled,
+                [next](const ring::NodeId& id) { return !next->members.contains(id); });
 }
 
 absl::Status WithdrawMove(const ring::NodeInfo& node, Metadata* next) {

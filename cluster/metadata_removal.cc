@@ -144,16 +144,16 @@ absl::Status PutPreempt(const Preempt& preempt, Metadata* next) {
 // The node may miss a range only if no live node gives that range up: the remaining replicas then keep all
 // that is left of it. For the keyspaces of users the change must also be forced, because until the node
 // is rebuilt it answers reads without the rows.
-std::optional<absl::btree_set<std::string>> KeyspacesLeftUnstreamed(const Metadata& now,
-                                                                    const ring::ClusterState& state,
-                                                                    const ring::NodeId& node) {
+std::optional<std::set<std::string>> KeyspacesLeftUnstreamed(const Metadata& now,
+                                                             const ring::ClusterState& state,
+                                                             const ring::NodeId& node) {
   const auto member = now.members.find(node);
   if (!feature::kRecovery.WasOnAt(now.FormatLevel()) || !now.ring_change.has_value() ||
       now.ring_change->switched || now.ring_change->MovesOrRebuilds(node) ||
       member == now.members.end() || member->second.node.status != NodeStatus::kNormal) {
     return std::nullopt;
   }
-  absl::btree_set<std::string> keyspaces;
+  std::set<std::string> keyspaces;
   for (const ring::Transfer& transfer : ring::TransfersTo(state, node)) {
     if (transfer.keyspace == kExpendableKeyspace) continue;
     const ring::ReplicaSet& leaving = ring::ReplicasOf(state, transfer).leaving;
@@ -179,10 +179,10 @@ absl::Status PutExcuse(const Excuse& excuse, Metadata* next) {
 void ForgetWhatIsResolved(Metadata* next) {
   std::optional<RingChange>& change = next->ring_change;
   if (change.has_value()) {
-    absl::erase_if(change->declared_dead,
-                   [next](const ring::NodeId& id) { return !next->RemovesAsDead(id); });
+    std::erase_if(change->declared_dead,
+                  [next](const ring::NodeId& id) { return !next->RemovesAsDead(id); });
   }
-  absl::erase_if(next->unstreamed, [&](const auto& entry) {
+  std::erase_if(next->unstreamed, [&](const auto& entry) {
     const auto& [node, keyspace] = entry;
     if (!next->members.contains(node) || next->schema->FindKeyspace(keyspace) == nullptr)
       return true;

@@ -24,7 +24,7 @@ bool Moves(const std::vector<ring::RangeReplicas>& ranges) {
 
 // Members of the state `gone` are none any more, the others stay; who waits for a turn waits on.
 void End(NodeStatus gone, Metadata* next) {
-  absl::erase_if(next->members, [&](const auto& member) {
+  std::erase_if(next->members, [&](const auto& member) {
     return member.second.node.status == gone && !next->turns.contains(member.first);
   });
   for (auto& [id, member] : next->members)
@@ -35,8 +35,8 @@ void End(NodeStatus gone, Metadata* next) {
   }
   EndMoves(/*done=*/gone == NodeStatus::kLeaving, next);
   next->ring_change.reset();
-  absl::erase_if(next->unstreamed,
-                 [next](const auto& entry) { return !next->members.contains(entry.first); });
+  std::erase_if(next->unstreamed,
+                [next](const auto& entry) { return !next->members.contains(entry.first); });
   next->members_epoch = next->epoch;
 }
 
@@ -78,7 +78,7 @@ absl::Status WidenRingChange(const Metadata& before, Metadata* next) {
   }
   RingChange& change = *next->ring_change;
   // Who gets nothing new has all that it will keep.
-  absl::erase_if(change.received, [&](const ring::NodeId& node) {
+  std::erase_if(change.received, [&](const ring::NodeId& node) {
     return ring::TransfersTo(*old, node) != ring::TransfersTo(*state, node);
   });
   change.plan = next->epoch;
@@ -93,7 +93,7 @@ absl::StatusOr<RingChange*> FindRingChange(uint64_t plan, Metadata* next) {
 
 std::string DescribeMoves(const Metadata& now, const RingChange& change) {
   std::vector<std::string> joining, leaving, removed, keyspaces, parts;
-  absl::btree_set<ring::NodeId> replaced;
+  std::set<ring::NodeId> replaced;
   for (const auto& [id, member] : now.members) {
     if (member.node.status != NodeStatus::kJoining || now.IsToJoin(id)) continue;
     const auto other = std::find_if(now.members.begin(), now.members.end(), [&](const auto& each) {

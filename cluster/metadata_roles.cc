@@ -60,8 +60,7 @@ absl::Status PutAccess(const SetAccess& set, Metadata* next) {
 void FitAccessToMembers(Metadata* next) {
   if (next->access.empty()) return;
   for (const auto& [id, member] : next->members) next->access.try_emplace(id, next->AccessOf(id));
-  absl::erase_if(next->access,
-                 [next](const auto& of) { return !next->members.contains(of.first); });
+  std::erase_if(next->access, [next](const auto& of) { return !next->members.contains(of.first); });
 }
 
 Access Metadata::AccessOf(const ring::NodeId& id) const {

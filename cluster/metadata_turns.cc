@@ -74,8 +74,7 @@ absl::Status PutJoinInTurn(const Join& join, Metadata* next) {
 
 absl::Status PutNoTurns(Metadata* next) {
   if (next->turns.empty()) return Refused("no change of the ring is under way");
-  absl::erase_if(next->members,
-                 [next](const auto& member) { return next->IsToJoin(member.first); });
+  std::erase_if(next->members, [next](const auto& member) { return next->IsToJoin(member.first); });
   next->turns.clear();
   next->members_epoch = next->epoch;
   return absl::OkStatus();

@@ -10,12 +10,12 @@
 // changes nothing.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <tuple>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "base/async/semaphore.h"
 #include "base/async/task.h"
@@ -56,7 +56,7 @@ class MovedRanges {
   const std::string directory_;
   base::Semaphore writing_{1};
   uint64_t began_ = 0;
-  absl::btree_map<std::pair<ring::NodeId, data::TableId>, std::vector<data::TokenRange>> moved_;
+  std::map<std::pair<ring::NodeId, data::TableId>, std::vector<data::TokenRange>> moved_;
 };
 
 }  // namespace tholos::cluster

@@ -34,9 +34,9 @@ void NewAddresses::Publish() {
     return !members.contains(of.first) || members.at(of.first).node.internode == address ||
            deps_.gossiper.AddressOf(of.first) != address;
   });
-  absl::btree_map<ring::NodeId, base::Endpoint> all;
+  std::map<ring::NodeId, base::Endpoint> all;
   for (const auto& [id, member] : members) all[id] = member.node.internode;
-  absl::btree_map<ring::NodeId, NodeAddresses> moved;
+  std::map<ring::NodeId, NodeAddresses> moved;
   for (const auto& [id, claim] : claims_) {
     if (!claim.used) continue;
     moved[id] = claim.addresses;

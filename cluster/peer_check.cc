@@ -101,7 +101,7 @@ base::Task<PeerCheck::Relation> PeerCheck::Identify(base::Endpoint peer,
 
 base::Task<std::optional<Hello>> PeerCheck::Greet(base::Endpoint peer) {
   const base::MonotonicTime now = LoopClock().Now();
-  absl::erase_if(greetings_, [now](const auto& entry) { return entry.second->expires <= now; });
+  std::erase_if(greetings_, [now](const auto& entry) { return entry.second->expires <= now; });
   if (const auto it = greetings_.find(peer); it != greetings_.end()) {
     const std::shared_ptr<Greeting> shared = it->second;
     co_await shared->done.Wait();

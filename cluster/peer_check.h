@@ -13,13 +13,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "base/async/event.h"
 #include "base/async/scope.h"
 #include "base/async/task.h"
@@ -80,7 +80,7 @@ class PeerCheck {
   };
   struct OtherCluster {
     uint64_t epoch = 0;  // of `members`
-    absl::btree_map<ring::NodeId, base::Endpoint> members;
+    std::map<ring::NodeId, base::Endpoint> members;
     bool has_keyspaces = false;
     base::MonotonicTime examine_after;
   };
@@ -98,10 +98,10 @@ class PeerCheck {
   const Options options_;
   const Deps deps_;
   base::SeldomLog warnings_;
-  absl::btree_map<base::Endpoint, ring::NodeId> accepted_;
-  absl::btree_map<base::Endpoint, std::shared_ptr<Greeting>> greetings_;
-  absl::btree_map<base::Uuid, OtherCluster> other_clusters_;  // by log id
-  absl::btree_set<base::Endpoint> callers_;
+  std::map<base::Endpoint, ring::NodeId> accepted_;
+  std::map<base::Endpoint, std::shared_ptr<Greeting>> greetings_;
+  std::map<base::Uuid, OtherCluster> other_clusters_;  // by log id
+  std::set<base::Endpoint> callers_;
   bool halted_ = false;
   base::Scope scope_;
 };

@@ -34,8 +34,8 @@ constexpr absl::Duration kAwayFromOthersMax = absl::Minutes(15);
 }  // namespace
 
 // Nodes that are there, or are not where they must be dead.
-absl::btree_set<ring::NodeId> RingMover::WhoWaits(const Metadata& now) const {
-  absl::btree_set<ring::NodeId> waiting;
+std::set<ring::NodeId> RingMover::WhoWaits(const Metadata& now) const {
+  std::set<ring::NodeId> waiting;
   for (const auto& [id, turn] : now.turns) {
     const ring::NodeId& leaving = turn.replaces.value_or(id);
     const bool joins = now.IsToJoin(id);
@@ -115,7 +115,7 @@ base::Task<absl::Status> RingMover::AdmitThoseWhoWait() {
     co_return absl::OkStatus();
   }
   if (now->ring_change.has_value()) co_await SetAsideWhoIsMissed(now);
-  const absl::btree_set<ring::NodeId> waiting = WhoWaits(*now);
+  const std::set<ring::NodeId> waiting = WhoWaits(*now);
   if (!std::includes(seen.begin(), seen.end(), waiting.begin(), waiting.end()))
     came = deps_.clock.Now();
   // Each new epoch needs a new report that a node is ready. A deferred node must not overtake a replacement by reporting first.
@@ -131,13 +131,13 @@ base::Task<absl::Status> RingMover::AdmitThoseWhoWait() {
   const bool must_wait =
       now->ring_change.has_value() && (!now->TakesNodes() || now->members_epoch == refused);
   if (must_wait || waiting.empty() || waited < kTogetherWithin) co_return absl::OkStatus();
-  absl::btree_set<ring::NodeId> ready;
+  std::set<ring::NodeId> ready;
   for (const ring::NodeId& id : waiting)
     if (IsReady(*now, id)) ready.insert(id);
   if (ready.empty() || (ready.size() < waiting.size() && waited < kReadyWithin))
     co_return absl::OkStatus();
   if (std::ranges::any_of(ready, is_deferred) && !AdmissionOfDead(*now, ready).nodes.empty())
-    absl::erase_if(ready, is_deferred);
+    std::erase_if(ready, is_deferred);
   Admit admit = co_await ChooseTurns(now, std::move(ready));
   if (admit.nodes.empty()) {
     refused = now->members_epoch;

@@ -25,7 +25,7 @@ base::Task<ring::TokensByNode> ShiftedTokens(std::vector<ring::NodeInfo> nodes,
 }  // namespace
 
 std::vector<ring::ReplicationStrategy> RingMover::StrategiesInUse(const Metadata& now) const {
-  absl::btree_set<ring::ReplicationStrategy> strategies;
+  std::set<ring::ReplicationStrategy> strategies;
   for (const data::KeyspaceSchema* keyspace : now.schema->keyspaces()) {
     if (options_.system_schema.FindKeyspace(keyspace->name) != nullptr) continue;
     const auto strategy = ring::ReplicationStrategy::Parse(keyspace->replication);

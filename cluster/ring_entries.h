@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,9 +76,9 @@ void DescribeMovesAndRebuilds(const Metadata& now, const RingChange& change,
 absl::Status PutRepeatedLeave(const Leave& leave, Metadata* next);
 // Returns the keyspaces that `node` must rebuild if the running change goes on without it, or nothing if
 // the change must not do that. `state` is that of `now`.
-std::optional<absl::btree_set<std::string>> KeyspacesLeftUnstreamed(const Metadata& now,
-                                                                    const ring::ClusterState& state,
-                                                                    const ring::NodeId& node);
+std::optional<std::set<std::string>> KeyspacesLeftUnstreamed(const Metadata& now,
+                                                             const ring::ClusterState& state,
+                                                             const ring::NodeId& node);
 // Removes the entries of `declared_dead` and `unstreamed` that no longer apply.
 void ForgetWhatIsResolved(Metadata* next);
 

@@ -300,8 +300,8 @@ void RingMover::TellProgress() {
 std::vector<RingMover::Part> RingMover::Parts() const {
   const Metadata::Ptr now = deps_.cluster.log().metadata();
   std::vector<Part> parts;
-  absl::btree_map<ring::NodeId, std::string> waits = Waits(*now);
-  absl::btree_set<ring::NodeId> nodes;
+  std::map<ring::NodeId, std::string> waits = Waits(*now);
+  std::set<ring::NodeId> nodes;
   if (now->ring_change.has_value()) nodes = now->ring_change->received;
   if (now->ring_change.has_value() && !now->ring_change->switched) {
     for (const ring::NodeId& node : ring::Receivers(*now->State())) nodes.insert(node);
@@ -418,9 +418,8 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     for (const auto& table : state->schema().tables(transfer.keyspace)) {
       // Rows that watchers have received may be gone with a majority.
       if (2 * dead > std::ssize(replicas))
-        THOLOS_CO_RETURN_IF_ERROR(
-            co_await storage::ChangeLogsOf(deps_.engine)
-                .Mark(table->id, {.tokens = {sstable::IntervalOf(transfer.range)}}));
+        THOLOS_CO_RETURN_IF_ERROR(co_await deps_.engine.change_logs().Mark(
+            table->id, {.tokens = {sstable::IntervalOf(transfer.range)}}));
       if (std::ranges::count(replicas, self()) > 0)
         present[table->id] =
             replica::Union(present[table->id], {sstable::IntervalOf(transfer.range)});

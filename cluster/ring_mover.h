@@ -168,7 +168,7 @@ class RingMover {
     base::MonotonicTime since;
   };
   struct Admission {
-    absl::btree_set<ring::NodeId> seen;
+    std::set<ring::NodeId> seen;
     uint64_t seen_epoch = 0;
     base::MonotonicTime came;
     uint64_t refused = 0;  // by the members of that epoch nobody can come into the change
@@ -186,7 +186,7 @@ class RingMover {
     NodeSet down;
     Obstacles obstacles;
     std::optional<WayOut> way_out;
-    absl::btree_map<ring::NodeId, TurnWait> turns;
+    std::map<ring::NodeId, TurnWait> turns;
   };
 
   const ring::NodeId& self() const { return deps_.gossiper.state().self(); }
@@ -228,7 +228,7 @@ class RingMover {
 
   // ring_admission.cc
   base::Task<absl::Status> AdmitThoseWhoWait();
-  absl::btree_set<ring::NodeId> WhoWaits(const Metadata& now) const;
+  std::set<ring::NodeId> WhoWaits(const Metadata& now) const;
   base::Task<void> SetAsideWhoIsMissed(Metadata::Ptr now);
   bool IsReady(const Metadata& now, const ring::NodeId& id) const;
 
@@ -245,7 +245,7 @@ class RingMover {
   const Diagnosis& Diagnose(const Metadata& now) const;
   bool LacksMajority(const Metadata& now) const;
   // Says for each node that holds something up why it does, and what the operator can do.
-  absl::btree_map<ring::NodeId, std::string> Waits(const Metadata& now) const;
+  std::map<ring::NodeId, std::string> Waits(const Metadata& now) const;
   void LogWaits(const Metadata& now);
   base::Task<void> GoOnWithoutTheDead(Metadata::Ptr now);
   base::Task<void> Maintain(Metadata::Ptr now);
@@ -278,7 +278,7 @@ class RingMover {
   Admission admission_;
   Balance balance_;
   Stall stall_;
-  absl::btree_map<ring::NodeId, Death> deaths_;
+  std::map<ring::NodeId, Death> deaths_;
   base::MonotonicTime deaths_noted_at_;
   base::MonotonicTime several_down_at_;  // the last time
   base::MonotonicTime removal_after_;

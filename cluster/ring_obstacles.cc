@@ -140,7 +140,7 @@ StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state
   enough &= lost.empty();
   sources.missing.insert(lost.begin(), lost.end());
   const bool expendable = transfer.keyspace == kExpendableKeyspace;
-  absl::erase_if(sources.missing, [&](const ring::NodeId& node) {
+  std::erase_if(sources.missing, [&](const ring::NodeId& node) {
     if (now.RemovesAsDead(node) &&
         SurvivorsHaveAllRoles(now, transfer, replicas.natural, outages.down)) {
       return true;
@@ -163,7 +163,7 @@ StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state
 }
 
 NodeSet QuorumOfOldRing(const Metadata& now, NodeSet unaware) {
-  absl::erase_if(unaware, [&now](const ring::NodeId& id) { return now.RemovesAsDead(id); });
+  std::erase_if(unaware, [&now](const ring::NodeId& id) { return now.RemovesAsDead(id); });
   for (const auto& [id, turn] : now.turns)
     if (turn.dead) unaware.erase(turn.replaces.value_or(id));
   if (unaware.empty() || !now.ring_change.has_value()) return {};
@@ -247,8 +247,8 @@ std::optional<WayOut> FindWayOut(const Metadata& now, const NodeSet& down) {
   return way;
 }
 
-absl::btree_map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const NodeSet& down) {
-  absl::btree_map<ring::NodeId, TurnWait> waits;
+std::map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const NodeSet& down) {
+  std::map<ring::NodeId, TurnWait> waits;
   std::vector<ring::NodeId> eligible;
   for (const auto& [id, turn] : now.turns) {
     const Remedy cancel{.verb = Verb::kCancel, .nodes = {id}};

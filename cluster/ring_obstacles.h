@@ -7,18 +7,18 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "cluster/metadata.h"
 #include "ring/transfers.h"
 
 namespace tholos::cluster {
 
-using NodeSet = absl::btree_set<ring::NodeId>;
+using NodeSet = std::set<ring::NodeId>;
 
 struct Outages {
   NodeSet down;
@@ -42,7 +42,7 @@ NodeSet QuorumOfOldRing(const Metadata& now, NodeSet unaware);
 struct Obstacles {
   NodeSet blockers;  // It cannot end without some of these.
   // It can go on without these receivers (Excuse). True: they then miss data of users.
-  absl::btree_map<ring::NodeId, bool> excusable;
+  std::map<ring::NodeId, bool> excusable;
 };
 Obstacles FindObstacles(const Metadata& now, const NodeSet& down);
 
@@ -75,6 +75,6 @@ struct TurnWait {
   std::string reason;
   std::optional<Remedy> remedy;  // none: the turn comes by itself
 };
-absl::btree_map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const NodeSet& down);
+std::map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const NodeSet& down);
 
 }  // namespace tholos::cluster

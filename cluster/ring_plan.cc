@@ -31,7 +31,7 @@ void AddFirst(const Metadata& now, const ring::ReplicaSet& nodes, size_t count,
 
 }  // namespace
 
-base::Task<Admit> ChooseTurns(Metadata::Ptr metadata, absl::btree_set<ring::NodeId> ready) {
+base::Task<Admit> ChooseTurns(Metadata::Ptr metadata, std::set<ring::NodeId> ready) {
   const Metadata& now = *metadata;
   std::vector<std::pair<int, ring::NodeId>> order;
   for (const ring::NodeId& id : ready) {
@@ -108,7 +108,7 @@ absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& chang
 base::Task<absl::StatusOr<RingPlan>> PlanJoin(Metadata::Ptr now, Newcomers newcomers) {
   THOLOS_CO_RETURN_IF_ERROR(CheckQuiet(*now));
   base::RandomStream random(now->epoch);
-  absl::btree_set<ring::NodeId> nodes;
+  std::set<ring::NodeId> nodes;
   for (uint32_t number = 1; number <= newcomers.count; ++number) {
     Join join{.replaces = newcomers.replaces, .in_turn = true};
     ring::NodeInfo& node = join.member.node;

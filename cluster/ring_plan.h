@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,7 @@ struct PlannedMove {
 struct RingPlan {
   std::string what;
   std::vector<PlannedMove> moves;  // by receiver, source and keyspace
-  absl::btree_map<ring::NodeId, std::string> addresses;
+  std::map<ring::NodeId, std::string> addresses;
   // By keyspace and receiver: the share of all tokens of which it becomes a replica.
   std::map<std::string, std::map<ring::NodeId, double>> gains;
   // The metadata once reads have switched, with the weights of then. Null: nothing is streamed.
@@ -31,7 +32,7 @@ struct RingPlan {
 
 // Those of the nodes that wait which can go together, with tokens for those that join: who leaves is chosen first, and
 // who is dead before all.
-base::Task<Admit> ChooseTurns(Metadata::Ptr metadata, absl::btree_set<ring::NodeId> ready);
+base::Task<Admit> ChooseTurns(Metadata::Ptr metadata, std::set<ring::NodeId> ready);
 
 // Errors are those of Apply: then it would be refused.
 absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& change);

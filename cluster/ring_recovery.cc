@@ -70,9 +70,9 @@ bool RingMover::LacksMajority(const Metadata& now) const {
   return 2 * static_cast<size_t>(alive) <= voters.size();
 }
 
-absl::btree_map<ring::NodeId, std::string> RingMover::Waits(const Metadata& now) const {
+std::map<ring::NodeId, std::string> RingMover::Waits(const Metadata& now) const {
   const Diagnosis& diagnosis = Diagnose(now);
-  absl::btree_map<ring::NodeId, std::string> waits;
+  std::map<ring::NodeId, std::string> waits;
   for (const auto& [id, wait] : diagnosis.turns) waits[id] = TextOf(now, wait);
   for (const auto& [id, misses_user_data] : diagnosis.obstacles.excusable)
     waits[id] = "it cannot be reached, and the change will go on without it";

@@ -75,7 +75,7 @@ void RingMover::NoteWhoIsDead(const Metadata& now) {
   const NodeSet down = OutagesOf(now).down;
   const bool is_alone = down.size() <= 1 || options_.faults.Has("many_dead_removed");
   if (!is_alone) several_down_at_ = time;
-  const absl::btree_map<ring::NodeId, Death> before = std::exchange(deaths_, {});
+  const std::map<ring::NodeId, Death> before = std::exchange(deaths_, {});
   for (const ring::NodeId& id : down) {
     if (deps_.gossiper.IsReachable(id) || IsOnItsWayOut(now, id)) continue;
     Death& death = deaths_[id];

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "cluster/metadata.h"
 #include "ring/cluster_state.h"
 
@@ -18,7 +18,7 @@ struct Moment {
   uint64_t epoch = 0;  // of the metadata that is in force there; 0: not known
   friend bool operator==(const Moment&, const Moment&) = default;
 };
-using Moments = absl::btree_map<ring::NodeId, Moment>;
+using Moments = std::map<ring::NodeId, Moment>;
 
 struct NodeAddresses {
   base::Endpoint internode;
@@ -42,7 +42,7 @@ class StatePublisher {
     if (std::exchange(superseded_at_, members_epoch) != members_epoch) Publish();
   }
   // These take the place of the metadata's (new_addresses.h).
-  void SetNewAddresses(absl::btree_map<ring::NodeId, NodeAddresses> addresses) {
+  void SetNewAddresses(std::map<ring::NodeId, NodeAddresses> addresses) {
     if (addresses == new_addresses_) return;
     new_addresses_ = std::move(addresses);
     Publish();
@@ -85,7 +85,7 @@ class StatePublisher {
   ring::ClusterStateHolder& holder_;
   Metadata::Ptr metadata_ = std::make_shared<const Metadata>();
   Moments moments_;
-  absl::btree_map<ring::NodeId, NodeAddresses> new_addresses_;
+  std::map<ring::NodeId, NodeAddresses> new_addresses_;
   uint64_t superseded_at_ = 0;
 };
 

@@ -79,7 +79,7 @@ void AdaptSystemKeyspacesToPlan(Metadata* next) {
     const ring::ClusterState::Ptr old = next->State();
     SetAdapted(*std::move(schema), name, &change, next);
     const ring::ClusterState::Ptr state = next->State();
-    absl::erase_if(change.received, [&](const ring::NodeId& node) {
+    std::erase_if(change.received, [&](const ring::NodeId& node) {
       return ring::TransfersTo(*old, node) != ring::TransfersTo(*state, node);
     });
     change.what = DescribeMoves(*next, change);

@@ -90,6 +90,8 @@ class ClusterCoordinator final : public Coordinator {
   // On shard 0.
   replica::BulkTraffic& bulk_traffic() { return bulk_traffic_; }
   RepairNeeds& repair_needs() { return *repairs_; }
+  // Of the hints on disk. From any thread.
+  uint64_t HintBytes() const { return hints_->totals().BytesOnDisk(); }
   // Whether a decommissioned node has transferred its hints and batches (transfer/transfer_client.h):
   // the one at this address, or this one. On shard 0.
   base::Task<bool> HasTransferred(base::Endpoint node) {

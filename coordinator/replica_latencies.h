@@ -1,7 +1,8 @@
 // How long each replica took for its reads lately, as replica plans order them.
 #pragma once
 
-#include "absl/container/btree_map.h"
+#include <map>
+
 #include "base/time.h"
 #include "coordinator/replica_plan.h"
 
@@ -45,7 +46,7 @@ class ReplicaLatencies {
 
  private:
   LatencyMap means_;
-  absl::btree_map<ring::NodeId, base::MonotonicTime> renewed_;
+  std::map<ring::NodeId, base::MonotonicTime> renewed_;
   base::MonotonicTime forget_at_;
   uint64_t version_ = 1;
 };

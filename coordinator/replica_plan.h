@@ -29,10 +29,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -44,7 +44,7 @@
 namespace tholos::coordinator {
 
 // How long replicas took lately; of one that is not here nothing is known. See ReplicaLatencies.
-using LatencyMap = absl::btree_map<ring::NodeId, absl::Duration>;
+using LatencyMap = std::map<ring::NodeId, absl::Duration>;
 
 struct PlanInput {
   ConsistencyLevel level = ConsistencyLevel::kQuorum;

@@ -2,7 +2,7 @@
 //
 // It makes its mutations with the same code as ExecutePrepared and ExecuteBatch. It differs in what it leaves out: values are not
 // copied, and the options and the request end before the wait. Hundreds of writes wait for each sync, and what they hold has left
-// the processor's caches when they resume. tests/cluster/point_writes compares the two.
+// the processor's caches when they resume. tests/cluster/point_writes_test.py compares the two.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ struct PointWrite {
   int64_t request_time = 0;      // as in QueryOptions
 };
 
-// Usable from every shard. The processors of MakeQueryProcessor implement it.
+// Usable from every shard. QueryProcessor::point_writes gives it.
 class PointWrites {
  public:
   virtual ~PointWrites() = default;

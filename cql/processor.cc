@@ -74,7 +74,7 @@ absl::Status OutcomeOf(const Request& request, absl::Status status) {
   return request.effects.possible ? status : ReserveRows(request.receiver, request.result);
 }
 
-class QueryProcessorImpl final : public QueryProcessor, public Watchable, public PointWrites {
+class QueryProcessorImpl final : public Processor, public PointWrites {
   using Shard = ProcessorShard;
 
  public:
@@ -103,7 +103,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return classes_.NameOf(work_class);
   }
 
-  auth::Roles& roles() { return roles_; }
+  auth::Roles& roles() override { return roles_; }
+  PointWrites* point_writes() override { return this; }
 
   base::Task<absl::StatusOr<PreparedStatementInfo>> Prepare(std::string query,
                                                             PrepareOptions options) override {
@@ -350,7 +351,9 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     co_return select->Watched(request);
   }
 
-  void SetLimits(const QueryLimits& limits) { CurrentShard().services.limits = limits; }
+  void SetLimitsOfShard(const QueryLimits& limits) override {
+    CurrentShard().services.limits = limits;
+  }
 
  private:
   using IdBytes = std::array<char, 16>;
@@ -645,16 +648,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
 
 }  // namespace
 
-std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps) {
+std::unique_ptr<Processor> MakeQueryProcessor(QueryProcessorDeps deps) {
   return std::make_unique<QueryProcessorImpl>(std::move(deps));
-}
-
-auth::Roles& auth::RolesOf(QueryProcessor& queries) {
-  return dynamic_cast<QueryProcessorImpl&>(queries).roles();
-}
-
-void SetLimitsOfShard(QueryProcessor& queries, const QueryLimits& limits) {
-  dynamic_cast<QueryProcessorImpl&>(queries).SetLimits(limits);
 }
 
 }  // namespace tholos::cql

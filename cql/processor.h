@@ -32,9 +32,14 @@
 #include "cql/query_processor.h"
 #include "cql/running_statements.h"
 #include "cql/table_size.h"
+#include "cql/watchable.h"
 #include "ring/cluster_state.h"
 
 namespace tholos::cql {
+
+namespace auth {
+class Roles;
+}
 
 class ShardStatistics;
 
@@ -74,9 +79,14 @@ struct QueryProcessorDeps {
   StatementCanceller cancel = nullptr;
 };
 
-std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);
+// The real QueryProcessor, with what the node and Watch need of it.
+class Processor : public QueryProcessor, public Watchable {
+ public:
+  virtual auth::Roles& roles() = 0;
+  // Replaces the limits that the current shard checks while it executes statements.
+  virtual void SetLimitsOfShard(const QueryLimits& limits) = 0;
+};
 
-// Replaces the limits that the current shard checks while it executes statements. `queries` is from MakeQueryProcessor.
-void SetLimitsOfShard(QueryProcessor& queries, const QueryLimits& limits);
+std::unique_ptr<Processor> MakeQueryProcessor(QueryProcessorDeps deps);
 
 }  // namespace tholos::cql

@@ -160,6 +160,8 @@ struct PreparedStatementInfo {
   bool splits_by_token = false;  // QueryOptions::tokens can divide its rows.
 };
 
+class PointWrites;  // point_writes.h
+
 // Usable from every shard. What went wrong with a traced request has its trace, too: see
 // base::GetTracingId.
 class QueryProcessor {
@@ -196,6 +198,8 @@ class QueryProcessor {
   }
   // The role of a scheduling class, if it has used this node. From any thread.
   virtual std::string_view NameOfClass(uint32_t /*work_class*/) const { return {}; }
+  // Null: every write takes ExecutePrepared.
+  virtual PointWrites* point_writes() { return nullptr; }
 };
 
 }  // namespace tholos::cql

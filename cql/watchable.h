@@ -27,7 +27,4 @@ class Watchable {
                                                                QueryOptions options) = 0;
 };
 
-// `queries` must be one that MakeQueryProcessor has given.
-inline Watchable& WatchableOf(QueryProcessor& queries) { return dynamic_cast<Watchable&>(queries); }
-
 }  // namespace tholos::cql

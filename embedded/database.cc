@@ -130,14 +130,15 @@ absl::Status Database::Impl::Open() {
   node::NodeOptions options;
   options.cluster_name = options_.cluster_name;
   options.data_directory = options_.directory;
-  options.client = {"127.0.0.1", 9043};
-  options.native = {"127.0.0.1", 9042};
-  options.memtable_bytes_max = shares.memtable_memory;
-  options.cache_bytes_max = shares.cache_memory;
-  options.memory_shared = shares.memory_shared;
+  options.advertise_client = {"127.0.0.1", 9043};
+  options.advertise_native = {"127.0.0.1", 9042};
+  options.engine.memtable_bytes_max = shares.memtable_memory;
+  options.engine.cache_bytes_max = shares.cache_memory;
+  options.engine.memory_shared = shares.memory_shared;
   // It owns all tokens, so plain slices are even.
-  options.sharding_bits = 0;
+  options.sharding_ignore_msb = 0;
   options.is_embedded = true;
+  options.statement_statistics = false;
   if (!options_.master_key.empty()) {
     options.keyring = std::make_shared<encryption::Keyring>();
     keyring_ = options.keyring;

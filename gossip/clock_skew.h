@@ -29,9 +29,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 
-#include "absl/container/btree_map.h"
 #include "absl/time/time.h"
 #include "base/clock_jumps.h"
 #include "base/time.h"
@@ -95,7 +95,7 @@ class ClockSkew {
 
  private:
   using Samples = std::deque<OffsetSample>;  // in the order of time
-  absl::btree_map<ring::NodeId, Samples> peers_;
+  std::map<ring::NodeId, Samples> peers_;
 };
 
 // When to speak of a clock that is wrong: when it has been for a while (`lasting`), again every

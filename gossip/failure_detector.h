@@ -19,10 +19,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "gossip/phi_accrual.h"
 #include "ring/cluster_state.h"
 
@@ -65,7 +65,7 @@ class FailureDetector {
   bool Kill(Peer* peer);
 
   const PhiOptions options_;
-  absl::btree_map<ring::NodeId, Peer> peers_;
+  std::map<ring::NodeId, Peer> peers_;
   std::optional<base::MonotonicTime> last_tick_;
 };
 

@@ -72,7 +72,7 @@ Delta GossipState::DeltaSince(const NodeId& id, const EndpointState& state, uint
 Ack GossipState::Examine(const std::vector<Digest>& digests) const {
   Ack ack;
   size_t bytes = 0;
-  absl::btree_map<NodeId, Digest> theirs;
+  std::map<NodeId, Digest> theirs;
   for (const Digest& digest : digests) theirs.emplace(digest.id, digest);
   for (const auto& [id, state] : endpoints_) {
     if (state.generation == kRemembered) continue;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -37,7 +38,7 @@ class GossipState {
   const NodeId& self() const { return self_; }
   const EndpointState& own() const { return endpoints_.at(self_); }
   // By id, own state included.
-  const absl::btree_map<NodeId, EndpointState>& endpoints() const { return endpoints_; }
+  const std::map<NodeId, EndpointState>& endpoints() const { return endpoints_; }
   const EndpointState* Find(const NodeId& id) const;
 
   // This node's own part. Setting an equal value changes nothing.
@@ -73,7 +74,7 @@ class GossipState {
 
   const NodeId self_;
   uint64_t next_version_ = 1;
-  absl::btree_map<NodeId, EndpointState> endpoints_;
+  std::map<NodeId, EndpointState> endpoints_;
 };
 
 }  // namespace tholos::gossip

@@ -72,7 +72,7 @@ bool Gossiper::IsAlive(const NodeId& id) const {
   return recorded == recorded_.end() || AddressOf(id) == recorded->second;
 }
 
-void Gossiper::SetRecordedAddresses(absl::btree_map<NodeId, base::Endpoint> addresses) {
+void Gossiper::SetRecordedAddresses(std::map<NodeId, base::Endpoint> addresses) {
   if (addresses == recorded_) return;
   recorded_ = std::move(addresses);
   PublishLiveness();

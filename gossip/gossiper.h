@@ -27,6 +27,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -101,7 +102,7 @@ class Gossiper {
   void SetSeeds(std::vector<base::Endpoint> seeds) { seeds_ = std::move(seeds); }
   // Where the cluster's metadata has each member, which is where requests go. A member that listens
   // elsewhere does not count as alive, because another node could receive what is meant for it.
-  void SetRecordedAddresses(absl::btree_map<NodeId, base::Endpoint> addresses);
+  void SetRecordedAddresses(std::map<NodeId, base::Endpoint> addresses);
   // `owner` listens at `address`, so any other node that was there is down.
   void Displace(const NodeId& owner, const base::Endpoint& address);
   // Called on shard 0 for every change, until this object is destroyed; may call back.
@@ -184,7 +185,7 @@ class Gossiper {
   const GossiperDeps deps_;
   const NodeId self_;
   std::vector<base::Endpoint> seeds_;
-  absl::btree_map<NodeId, base::Endpoint> recorded_;
+  std::map<NodeId, base::Endpoint> recorded_;
   GossipState state_;
   FailureDetector detector_;
   TargetPicker picker_;
@@ -196,8 +197,8 @@ class Gossiper {
   std::vector<Observer> observers_;
   PeerCheck peer_check_;
   absl::btree_set<base::Endpoint> exchanging_;  // one exchange at a time with each
-  absl::btree_set<NodeId> probing_;
-  absl::btree_set<NodeId> silent_;
+  std::set<NodeId> probing_;
+  std::set<NodeId> silent_;
   std::set<std::string> warned_;
   // The newest state that peers have under this node's id and that is not its own, and since when.
   std::pair<int64_t, uint64_t> claim_;

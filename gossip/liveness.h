@@ -6,10 +6,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/container/btree_set.h"
 #include "absl/synchronization/mutex.h"
 #include "ring/cluster_state.h"
 
@@ -18,7 +18,7 @@ namespace tholos::gossip {
 // Thread-safe.
 class LivenessView {
  public:
-  using Set = absl::btree_set<ring::NodeId>;
+  using Set = std::set<ring::NodeId>;
   enum class Own : uint8_t { kHealthy, kAvoided, kWithdrawn };
   LivenessView() : alive_(std::make_shared<const Set>()) {}
 

@@ -20,6 +20,8 @@ tholos_module(node
     health/start_check.cc
     health/stop_check.cc
     node.cc
+    node_parts.cc
+    notices.cc
     operator_hooks.cc
     part_options.cc
     raw_values.cc
@@ -112,17 +114,18 @@ add_library(tholos_server STATIC
   pulse.cc
   self_restart.cc
   service_manager.cc
+  setting_forms.cc
   shard_usage.cc
   withdrawal.cc
   crash_report.cc)
 target_link_libraries(tholos_server PRIVATE tholos_console Boost::headers absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
-tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|health|metadata|operator|privacy|relayed|repair|ring)_")
+tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|setting_forms|http/|grpc/(admin|backup|health|metadata|operator|privacy|relayed|repair|ring)_")
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
-tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc first_superuser.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
+tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc first_superuser.cc setting_forms.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
 
-add_library(tholos_server_main OBJECT main.cc next_start.cc)
+add_library(tholos_server_main OBJECT command_line.cc main.cc next_start.cc serve.cc signals.cc)
 target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 tholos_release CLI11::CLI11)
 
 add_executable(tholosd no_seeded_faults.cc)
@@ -149,8 +152,8 @@ if(THOLOS_TESTS)
       pulse_test.cc
       request_slots_test.cc
       service_manager_test.cc
+      stop_list_test.cc
     LIBS tholos_server tholos_base_sim)
-  target_compile_definitions(server_test PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
 endif()
 
 tholos_fuzzer(http_request_fuzz SOURCES http/request_fuzz.cc LIBS tholos_server)

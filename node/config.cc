@@ -113,7 +113,7 @@ std::vector<std::string> WhatIsOpen(const Config& config) {
 base::Endpoint Config::http() const {
   std::string host = http_listen;
   if (host.empty()) host = IsLoopback(listen) ? listen : "127.0.0.1";
-  return {std::move(host), http_port.value_or(kHttpPortDefault)};
+  return {std::move(host), http_port};
 }
 
 std::string ShowConfig(const Config& config) {
@@ -216,8 +216,8 @@ absl::Status ValidateConfig(const Config& config) {
       {"internode_port", config.internode_port},
       {"client_port", config.client_port},
       {"native_port", config.native_port}};
-  if (config.http_port.value_or(0) != 0 && config.http().host == config.listen) {
-    ports.emplace_back("http_port", *config.http_port);
+  if (config.sources.contains("http_port") && config.http().host == config.listen) {
+    ports.emplace_back("http_port", config.http_port);
   }
   for (const auto& [name, port] : ports) {
     for (const auto& [other, same] : ports) {

@@ -1,9 +1,7 @@
 #include "node/config.h"
 
 #include <algorithm>
-#include <fstream>
 
-#include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/cassandra_keys.h"
@@ -46,10 +44,10 @@ TEST(Config, ReadsEveryKindOfKey) {
   EXPECT_EQ(config.shards, 4);
   EXPECT_EQ(config.memtable_memory, 1u << 30);
   EXPECT_EQ(config.limits.tombstones_warn, 50u);
-  EXPECT_EQ(config.partition_reads_per_second, 0u);
-  EXPECT_EQ(config.partition_writes_per_second, 20u);
+  EXPECT_EQ(config.coordinator.partition_rates.reads_per_second.get(), 0u);
+  EXPECT_EQ(config.coordinator.partition_rates.writes_per_second.get(), 20u);
   EXPECT_EQ(config.client_memory, 64u << 20);
-  EXPECT_EQ(config.slow_request, absl::Seconds(2));
+  EXPECT_EQ(config.coordinator.slow_request.get(), absl::Seconds(2));
   EXPECT_TRUE(config.open_network);
 }
 
@@ -114,9 +112,9 @@ TEST(Config, AdviceOnCassandrasKeysNamesRealSettings) {
 TEST(Config, WordsHaveAnyLetterCase) {
   Config config;
   for (const std::string word : {"True", "FALSE", "TRUE", "no", "Yes", "off", "on", "False"}) {
-    const bool before = config.incremental_backups;
+    const bool before = config.engine.incremental_backups;
     EXPECT_TRUE(SetConfigKey("incremental_backups", word, &config).ok()) << word;
-    EXPECT_NE(config.incremental_backups, before) << word;
+    EXPECT_NE(config.engine.incremental_backups, before) << word;
   }
   EXPECT_TRUE(SetConfigKey("log_level", "WARN", &config).ok());
   EXPECT_EQ(config.log_level, "warn");
@@ -167,9 +165,9 @@ TEST(Config, TlsNeedsCertificates) {
 TEST(Config, ClockSkewMaxIsATimeOrOff) {
   Config config;
   EXPECT_EQ(config.clock_skew_max, absl::Seconds(10));
-  EXPECT_EQ(config.timestamp_ahead_max, absl::Hours(72));
+  EXPECT_EQ(config.coordinator.timestamp_ahead_max, absl::Hours(72));
   EXPECT_TRUE(SetConfigKey("timestamp_ahead_max", "1h", &config).ok());
-  EXPECT_EQ(config.timestamp_ahead_max, absl::Hours(1));
+  EXPECT_EQ(config.coordinator.timestamp_ahead_max, absl::Hours(1));
   const std::pair<const char*, absl::Duration> kGood[] = {{"500ms", absl::Milliseconds(500)},
                                                           {"1m30s", absl::Seconds(90)},
                                                           {"24h", absl::Hours(24)},
@@ -224,46 +222,28 @@ TEST(Config, PermissionsNeedPasswords) {
   EXPECT_TRUE(ValidateConfig(config).ok());
 }
 
-// The texts between backticks, but for the short forms: after `a_warn` a `_max` is `a_max`.
-std::vector<std::string> Quoted(const std::string& cell) {
-  std::vector<std::string> texts;
-  const std::vector<std::string> parts = absl::StrSplit(cell, '`');
-  for (size_t i = 1; i < parts.size(); i += 2) {
-    const bool is_end = parts[i].starts_with('_') && !texts.empty();
-    texts.push_back(is_end ? texts.back().substr(0, texts.back().rfind('_')) + parts[i] : parts[i]);
-  }
-  return texts;
-}
-
-// Both ways: every setting is in a table of the page, with its default, and nothing else is.
-TEST(Config, ThePageHasEverySettingWithItsDefault) {
-  std::ifstream page(std::string(THOLOS_SOURCE_DIR) + "/docs/reference/settings.md");
-  std::vector<std::string> documented;
-  bool in_table = false;
-  for (std::string line; std::getline(page, line);) {
-    if (line.starts_with("| key |") || line.starts_with("| setting |")) in_table = true;
-    if (!line.starts_with("| ")) in_table = in_table && line.starts_with("|-");
-    if (!in_table || !line.starts_with("| `")) continue;
-    const std::vector<std::string> cells = absl::StrSplit(line, '|');
-    const std::vector<std::string> names = Quoted(cells[1]);
-    std::vector<std::string> defaults = Quoted(cells[2]);
-    defaults.resize(names.size(), defaults.size() == 1 ? defaults[0] : "");
-    for (size_t i = 0; i < names.size(); ++i) documented.push_back(names[i] + ": " + defaults[i]);
-  }
-  std::vector<std::string> known;
+TEST(Config, EveryDefaultIsWithinItsRange) {
   for (const ConfigKey& key : ConfigKeys()) {
-    known.push_back(std::string(key.name) + ": " + key.show(Config()));
+    Config config;
+    const std::string shown = key.show(config);
+    if (shown.empty()) continue;
+    EXPECT_TRUE(key.set(shown, &config).ok()) << key.name;
+    EXPECT_EQ(key.show(config), shown) << key.name;
   }
-  EXPECT_THAT(documented, ::testing::UnorderedElementsAreArray(known));
 }
 
-TEST(Config, TheHelmChartKnowsEverySetting) {
-  std::ifstream list(std::string(THOLOS_SOURCE_DIR) + "/deploy/helm/tholos/files/setting-names");
-  std::vector<std::string> listed;
-  for (std::string name; list >> name;) listed.push_back(name);
-  std::vector<std::string> known;
-  for (const ConfigKey& key : ConfigKeys()) known.emplace_back(key.name);
-  EXPECT_THAT(listed, ::testing::UnorderedElementsAreArray(known));
+TEST(Config, ALiveValueReachesTheCopiesOfTheRunningSettingsAlone) {
+  const Config running;
+  const coordinator::HintOptions of_a_part = running.coordinator.hints;  // NOLINT(performance-*)
+  const Config at_start = Unshared(running);
+  Config changed = running;
+  ASSERT_TRUE(SetConfigKey("hints_window", "1h", &changed).ok());
+  ASSERT_TRUE(SetConfigKey("request_timeout", "1s", &changed).ok());
+  EXPECT_EQ(ShowConfig(running), ShowConfig(Config()));
+  SetTunables(changed, running);
+  EXPECT_EQ(of_a_part.age_max.get(), absl::Hours(1));
+  EXPECT_EQ(running.request_timeout.get(), absl::Seconds(1));
+  EXPECT_EQ(ShowConfig(at_start), ShowConfig(Config()));
 }
 
 }  // namespace

@@ -16,8 +16,8 @@ namespace tholos::node {
 namespace {
 
 // Writes node.meta in the version of the format level, unless `barred` is that level. It waits if the membership has yet to save the file.
-base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs, std::string directory,
-                                            uint32_t* barred) {
+base::Task<absl::Status> BarEarlierReleases(ClusterMember& node, base::FileSystem& fs,
+                                            std::string directory, uint32_t* barred) {
   const uint32_t level = node.cluster()->transition().format_level;
   if (level <= *barred) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto local, co_await cluster::ReadLocalNode(fs, directory));
@@ -29,8 +29,8 @@ base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs, st
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> Stamp(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                               cluster::StampLocks& locks) {
+base::Task<absl::Status> Stamp(ClusterMember& node, const NodeOptions& options,
+                               const NodeDeps& deps, cluster::StampLocks& locks) {
   absl::Status stamped =
       co_await cluster::WriteMissingStamps(deps.fs, deps.random, options.data_directory, node.id());
   stamped.Update(co_await locks.Renew(deps.fs, options.data_directory));
@@ -65,8 +65,9 @@ base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const 
        [](const ring::NodeId&) { return false; }});
 }
 
-base::Task<void> StampNowOrLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                                 cluster::StampLocks& locks, base::JobRunner& jobs) {
+base::Task<void> StampNowOrLater(ClusterMember& node, const NodeOptions& options,
+                                 const NodeDeps& deps, cluster::StampLocks& locks,
+                                 base::JobRunner& jobs) {
   jobs.Start({.name = "node.format_version",
               .period = absl::Seconds(1),
               .at_once = true,

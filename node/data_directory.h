@@ -3,7 +3,8 @@
 
 #include "base/job_runner.h"
 #include "cluster/directory_stamps.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
 
 namespace tholos::node {
 
@@ -12,7 +13,8 @@ base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const 
                                               cluster::StampLocks& locks);
 
 // Gives all directories their stamps (cluster/directory_stamps.h). If an upgrade or a full disk delays that, it starts a job.
-base::Task<void> StampNowOrLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                                 cluster::StampLocks& locks, base::JobRunner& jobs);
+base::Task<void> StampNowOrLater(ClusterMember& node, const NodeOptions& options,
+                                 const NodeDeps& deps, cluster::StampLocks& locks,
+                                 base::JobRunner& jobs);
 
 }  // namespace tholos::node

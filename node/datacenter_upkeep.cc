@@ -14,7 +14,7 @@ namespace {
 constexpr absl::Duration kUpkeepInterval = absl::Seconds(1);
 constexpr absl::Duration kUpkeepTimeout = absl::Seconds(5);
 
-base::Task<absl::Status> CreatePaxosTables(Node* node, const base::Clock* clock,
+base::Task<absl::Status> CreatePaxosTables(ClusterMember* node, const base::Clock* clock,
                                            const base::JobRunner* jobs) {
   const ring::ClusterState::Ptr state = node->cluster();
   if (state->datacenters().size() < 2 || !node->metadata().log().is_leader())
@@ -33,7 +33,7 @@ base::Task<absl::Status> CreatePaxosTables(Node* node, const base::Clock* clock,
 
 }  // namespace
 
-base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
+base::Task<absl::Status> CreatePaxosTable(ClusterMember* node, std::string keyspace,
                                           base::Deadline deadline) {
   const auto create = [&keyspace](const data::Schema& schema,
                                   int64_t now_micros) -> absl::StatusOr<data::Schema> {
@@ -45,7 +45,7 @@ base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
   co_return (co_await node->schema().Apply(create, deadline)).status();
 }
 
-void StartDatacenterUpkeep(Node& node, const NodeDeps& deps, base::SeededBugs faults,
+void StartDatacenterUpkeep(ClusterMember& node, const NodeDeps& deps, base::SeededBugs faults,
                            base::JobRunner& jobs) {
   if (!faults.Has("paxos_table_on_demand"))
     jobs.Start({.name = "datacenters.paxos_tables", .period = kUpkeepInterval}, CreatePaxosTables,

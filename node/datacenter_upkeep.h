@@ -5,16 +5,17 @@
 
 #include "base/job_runner.h"
 #include "base/seeded_bugs.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
 
 namespace tholos::node {
 
 // From any shard. It needs a majority of the metadata log.
-base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
+base::Task<absl::Status> CreatePaxosTable(ClusterMember* node, std::string keyspace,
                                           base::Deadline deadline);
 
 // The log's leader gives every keyspace its Paxos table before the first conditional write needs it.
-void StartDatacenterUpkeep(Node& node, const NodeDeps& deps, base::SeededBugs faults,
+void StartDatacenterUpkeep(ClusterMember& node, const NodeDeps& deps, base::SeededBugs faults,
                            base::JobRunner& jobs);
 
 }  // namespace tholos::node

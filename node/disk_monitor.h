@@ -7,7 +7,7 @@
 #include "base/job_runner.h"
 #include "cluster/disk_notice.h"
 #include "gossip/gossiper.h"
-#include "node/node.h"
+#include "node/node_deps.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/disk/snapshot_space.h"
 

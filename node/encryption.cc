@@ -176,8 +176,11 @@ base::Task<absl::Status> Encryption::Record(std::set<KeyId> keys) {
   co_return absl::OkStatus();
 }
 
-void Encryption::Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs) {
+void Encryption::Start(ClusterMember& node, storage::Engine& engine, storage::DiskBudget& disk,
+                       const NodeDeps& deps, base::JobRunner& jobs) {
   node_ = &node;
+  engine_ = &engine;
+  disk_ = &disk;
   deps_ = &deps;
   jobs_ = &jobs;
   const auto follow = [this](const cluster::Metadata::Ptr& now) {
@@ -265,7 +268,7 @@ base::Task<absl::Status> Encryption::CompareWithBackups() {
 
 base::Task<absl::Status> Encryption::RenewOpenFiles(bool discard) {
   node_->metadata().log().RenewFile();
-  return storage::UpkeepOf(node_->engine()).RenewLogs(discard);
+  return engine_->upkeep().RenewLogs(discard);
 }
 
 base::Task<absl::StatusOr<encryption::Survey>> Encryption::Survey() {
@@ -317,7 +320,7 @@ base::Task<void> Encryption::RunWork() {
 // A file that was in use, or has moved to a directory that was done, is found by the next pass.
 base::Task<absl::Status> Encryption::Rewrite() {
   THOLOS_CO_RETURN_IF_ERROR(co_await FollowKeyFile());
-  const encryption::RewriteDeps deps{*files_, node_->disk().files(storage::DiskUse::kData),
+  const encryption::RewriteDeps deps{*files_, disk_->files(storage::DiskUse::kData),
                                      std::bind_front(&Encryption::Pace, this)};
   THOLOS_CO_ASSIGN_OR_RETURN(const auto trees, co_await Trees());
   absl::Status status;

@@ -18,7 +18,9 @@
 #include "base/rate_limiter.h"
 #include "cluster/metadata.h"
 #include "encryption/rewrite.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
+#include "storage/engine.h"
 
 namespace tholos::backup {
 class Stores;
@@ -50,7 +52,8 @@ class Encryption {
   // When all disks are known to be there, and before the storage engine opens.
   base::Task<absl::Status> Prepare(cluster::Metadata::Ptr metadata);
   // `node` and `jobs` outlive the work.
-  void Start(Node& node, const NodeDeps& deps, base::JobRunner& jobs);
+  void Start(ClusterMember& node, storage::Engine& engine, storage::DiskBudget& disk,
+             const NodeDeps& deps, base::JobRunner& jobs);
   void BeginStop() { stop_ = true; }
 
   const encryption::Keyring& keyring() const { return *keyring_; }
@@ -94,7 +97,9 @@ class Encryption {
   std::string compared_;  // the keys and the location, at the last CompareWithBackups
   base::MonotonicTime compare_at_;
 
-  Node* node_ = nullptr;
+  ClusterMember* node_ = nullptr;
+  storage::Engine* engine_ = nullptr;
+  storage::DiskBudget* disk_ = nullptr;
   const NodeDeps* deps_ = nullptr;
   base::JobRunner* jobs_ = nullptr;
   std::atomic<bool> stop_ = false;

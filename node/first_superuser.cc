@@ -34,9 +34,9 @@ bool HasSuperuser(const cluster::RoleBook& book) {
 
 base::Task<cluster::RoleBook::Ptr> AwaitBook(const FirstSuperuserDeps* deps,
                                              base::Deadline deadline) {
-  while (deps->node.roles().book() == nullptr && deps->clock.Now() < deadline)
+  while (deps->roles.book() == nullptr && deps->clock.Now() < deadline)
     co_await base::SleepFor(kSuperuserRetry);
-  co_return deps->node.roles().book();
+  co_return deps->roles.book();
 }
 
 // Its options have the earliest time, so that those of a backup replace them.
@@ -49,7 +49,7 @@ base::Task<absl::Status> CreateSuperuser(const FirstSuperuserDeps* deps, std::st
         cluster::PutRole{name, {{true, 1}, {true, 1}, {hash, 1}, book.NextMicros(now_micros)}}};
   };
   while (true) {
-    const auto created = co_await deps->node.roles().Apply(
+    const auto created = co_await deps->roles.Apply(
         create, std::min(deadline, deps->clock.Now() + absl::Seconds(5)));
     if (created.ok() || deps->clock.Now() + kSuperuserRetry >= deadline) co_return created.status();
     co_await base::SleepFor(kSuperuserRetry);

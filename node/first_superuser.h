@@ -5,8 +5,8 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "cql/auth/roles.h"
 #include "node/config.h"
-#include "node/node.h"
 
 namespace tholos::node {
 
@@ -18,7 +18,7 @@ struct FirstSuperuserDeps {
   base::Random& random;
   base::Executor& executor;
   base::Log& log;
-  Node& node;
+  cql::auth::Roles& roles;
 };
 // It blocks, for a minute at most. If a superuser exists, it needs no majority of the metadata log.
 absl::Status EnsureSuperuser(const Config& config, const FirstSuperuserDeps& deps);

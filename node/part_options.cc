@@ -10,8 +10,8 @@ cluster::MembershipOptions MembershipOptionsOf(const NodeOptions& node) {
   cluster::MembershipOptions options;
   options.directory = node.data_directory;
   options.seeds = node.seeds;
-  options.client = node.client;
-  options.native = node.native;
+  options.client = node.advertise_client;
+  options.native = node.advertise_native;
   options.datacenter = node.datacenter;
   options.rack = node.rack;
   options.replace = node.replace;
@@ -29,19 +29,8 @@ cluster::MembershipOptions MembershipOptionsOf(const NodeOptions& node) {
 }
 
 storage::EngineOptions EngineOptionsOf(const NodeOptions& node) {
-  storage::EngineOptions options;
-  options.open_sstables_max = node.open_sstables_max;
+  storage::EngineOptions options = node.engine;
   options.directory = node.data_directory;
-  options.memtable_bytes_max = node.memtable_bytes_max;
-  options.cache_bytes_max = node.cache_bytes_max;
-  options.memory_shared = node.memory_shared;
-  options.request_memory = node.request_memory;
-  options.commitlog_segment_bytes = node.commitlog_segment_bytes;
-  options.commitlog_bytes_max = node.commitlog_bytes_max;
-  options.commitlog_sync = node.commitlog_sync;
-  options.commitlog_sync_period = node.commitlog_sync_period;
-  options.incremental_backups = node.incremental_backups;
-  options.mutation_bytes_max = node.mutation_bytes_max;
   options.faults = node.faults;
   // Tombstones wait as long, too: not for ever where the clock has no bound.
   options.clock_ahead_max = node.clock_skew_max == absl::InfiniteDuration()

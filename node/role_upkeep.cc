@@ -42,15 +42,15 @@ bool RoleUpkeep::BeginsToEnforceUnasked() const {
 
 absl::Status RoleUpkeep::CheckNobodyIsLockedOut() {
   if (!BeginsToEnforceUnasked()) return absl::OkStatus();
-  if (node_.roles().book() == nullptr)
+  if (queries_.roles().book() == nullptr)
     return base::Annotated("authenticator: password needs other nodes. Start them",
                            cql::auth::RolesNotReadYet());
-  return CheckDefaultPermissions(node_);
+  return CheckDefaultPermissions(node_, queries_.roles());
 }
 
-absl::Status CheckDefaultPermissions(Node& node) {
+absl::Status CheckDefaultPermissions(ClusterMember& node, cql::auth::Roles& roles) {
   constexpr size_t kNamedMax = 5;
-  const cluster::RoleBook::Ptr book = node.roles().book();
+  const cluster::RoleBook::Ptr book = roles.book();
   if (book == nullptr || !node.metadata().metadata()->access.empty()) return absl::OkStatus();
   std::vector<std::string> names;
   book->roles.ForEach([&](const std::string& name, const cluster::Role& role) {
@@ -78,9 +78,9 @@ base::Task<absl::Status> RoleUpkeep::Start(base::JobRunner& jobs) {
                 .owner = base::WorkOwner::Logins()},
                &RoleUpkeep::ReadTables, this, uint64_t{0});
     const base::Deadline deadline = deps_.clock.Now() + kFirstReadTime;
-    while (BeginsToEnforceUnasked() && node_.roles().book() == nullptr &&
+    while (BeginsToEnforceUnasked() && queries_.roles().book() == nullptr &&
            deps_.clock.Now() < deadline)
-      co_await node_.roles().AwaitNextRead(deps_.clock.Now() + kRolesPeriod / 10);
+      co_await queries_.roles().AwaitNextRead(deps_.clock.Now() + kRolesPeriod / 10);
     THOLOS_CO_RETURN_IF_ERROR(CheckNobodyIsLockedOut());
     jobs.Start({.name = "auth.access", .period = kRolesPeriod, .at_once = true},
                &RoleUpkeep::RecordAccess, this);
@@ -128,7 +128,7 @@ base::Task<absl::Status> RoleUpkeep::ReadTables(uint64_t& reads, base::Job& job)
   absl::StatusOr<cluster::RoleBook::Ptr> book;
   for (const auto level :
        {repairs ? kQuorum : kLocalQuorum, repairs ? kLocalQuorum : kQuorum, kOne}) {
-    book = co_await cql::auth::ReadRoleTables(node_.queries(), schema, level);
+    book = co_await cql::auth::ReadRoleTables(queries_, schema, level);
     if (book.ok()) break;
   }
   if (!book.ok()) co_return metadata()->roles->in_log ? absl::OkStatus() : book.status();
@@ -154,9 +154,8 @@ base::Task<absl::Status> RoleUpkeep::MoveTables(base::Job& job) {
     co_return (co_await cluster_.schema().Apply(cql::auth::WithoutRoleTables,
                                                 deps_.clock.Now() + kRolesChangeTime))
         .status();
-  auto stored = co_await cql::auth::ReadRoleTables(node_.queries(), now->schema, kAll);
-  if (!stored.ok())
-    stored = co_await cql::auth::ReadRoleTables(node_.queries(), now->schema, kQuorum);
+  auto stored = co_await cql::auth::ReadRoleTables(queries_, now->schema, kAll);
+  if (!stored.ok()) stored = co_await cql::auth::ReadRoleTables(queries_, now->schema, kQuorum);
   if (!stored.ok()) co_return base::Annotated("the stored roles cannot be read", stored.status());
   THOLOS_CO_RETURN_IF_ERROR(co_await cql::auth::MoveRolesIntoLog(cluster_.roles(), *stored));
   deps_.log.Info("auth", base::StrCat((*stored)->roles.size(),
@@ -165,7 +164,7 @@ base::Task<absl::Status> RoleUpkeep::MoveTables(base::Job& job) {
 }
 
 void RoleUpkeep::WarnOfAnonymous() {
-  const cluster::RoleBook::Ptr book = node_.roles().book();
+  const cluster::RoleBook::Ptr book = queries_.roles().book();
   if (book == nullptr || book->roles.Find(cql::auth::Identity::kAnonymous) == nullptr) return;
   deps_.log.Warning("auth",
                     "gRPC clients are admitted without a login, as the role anonymous. Give each "
@@ -173,18 +172,19 @@ void RoleUpkeep::WarnOfAnonymous() {
                     "(docs/guides/security.md)");
 }
 
-base::Task<absl::Status> RestoreRolesOfBackup(Node* node, cluster::RoleBook::Ptr saved,
+base::Task<absl::Status> RestoreRolesOfBackup(ClusterMember* node, cql::Processor* queries,
+                                              cluster::RoleBook::Ptr saved,
                                               std::function<void(std::string)> report) {
   if (saved == nullptr) {
     const data::Schema::Ptr schema = node->cluster()->schema_ptr();
     if (schema->FindTable(cluster::kRolesKeyspace, data::StagingName("roles")) == nullptr)
       co_return absl::FailedPreconditionError(
           "the restore was cancelled, or does not include system_auth.roles");
-    THOLOS_CO_ASSIGN_OR_RETURN(saved, co_await cql::auth::ReadRoleTables(
-                                          node->queries(), schema,
-                                          coordinator::ConsistencyLevel::kQuorum, /*staged=*/true));
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        saved, co_await cql::auth::ReadRoleTables(
+                   *queries, schema, coordinator::ConsistencyLevel::kQuorum, /*staged=*/true));
   }
-  co_return co_await cql::auth::RestoreRoles(node->roles(), std::move(saved), std::move(report));
+  co_return co_await cql::auth::RestoreRoles(queries->roles(), std::move(saved), std::move(report));
 }
 
 }  // namespace tholos::node

@@ -10,7 +10,9 @@
 #include "base/job_runner.h"
 #include "cluster/cluster.h"
 #include "cql/auth/roles.h"
-#include "node/node.h"
+#include "cql/processor.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
 #include "node/node_options.h"
 
 namespace tholos::node {
@@ -18,9 +20,9 @@ namespace tholos::node {
 class RoleUpkeep {
  public:
   // All outlive it.
-  RoleUpkeep(Node& node, cluster::Cluster& cluster, const NodeOptions& options,
-             const NodeDeps& deps)
-      : node_(node), cluster_(cluster), options_(options), deps_(deps) {}
+  RoleUpkeep(ClusterMember& node, cluster::Cluster& cluster, cql::Processor& queries,
+             const NodeOptions& options, const NodeDeps& deps)
+      : node_(node), cluster_(cluster), queries_(queries), options_(options), deps_(deps) {}
 
   // As soon as the node is a member. kFailedPrecondition: it must not serve with its settings.
   base::Task<absl::Status> CheckSettings();
@@ -38,8 +40,9 @@ class RoleUpkeep {
   base::Task<absl::Status> MoveTables(base::Job& job);
   void WarnOfAnonymous();
 
-  Node& node_;
+  ClusterMember& node_;
   cluster::Cluster& cluster_;
+  cql::Processor& queries_;
   const NodeOptions& options_;
   const NodeDeps& deps_;
   bool has_recorded_ = false;
@@ -47,10 +50,11 @@ class RoleUpkeep {
 };
 
 // Fails if a start with permissions that nobody has asked for could lock roles out.
-absl::Status CheckDefaultPermissions(Node& node);
+absl::Status CheckDefaultPermissions(ClusterMember& node, cql::auth::Roles& roles);
 
 // For backup::RestoreRoles.
-base::Task<absl::Status> RestoreRolesOfBackup(Node* node, cluster::RoleBook::Ptr saved,
+base::Task<absl::Status> RestoreRolesOfBackup(ClusterMember* node, cql::Processor* queries,
+                                              cluster::RoleBook::Ptr saved,
                                               std::function<void(std::string)> report);
 
 }  // namespace tholos::node

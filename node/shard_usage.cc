@@ -50,7 +50,7 @@ base::Task<void> ShardUsage::Run(base::Counter* count, base::MonotonicTime& quie
 }
 
 base::Task<base::RealLoop::Stalls> ShardUsage::Collect(int shard) const {
-  auto& loop = dynamic_cast<base::RealLoop&>(deps_.executor.shard(shard));
+  base::RealLoop& loop = deps_.executor.shard(shard);
   for (const auto& [work_class, nanos] : loop.scheduler()->TakeUsedNanos()) {
     deps_.metrics
         .AddCounter("tholos_shard_busy_microseconds_total",

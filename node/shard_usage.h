@@ -5,6 +5,7 @@
 #include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/real/real_executor.h"
 #include "base/real/real_loop.h"
 #include "cql/query_processor.h"
 
@@ -15,7 +16,7 @@ class ShardUsage {
  public:
   // All outlive it.
   struct Deps {
-    base::Executor& executor;
+    base::RealExecutor& executor;
     const cql::QueryProcessor& queries;
     base::Metrics& metrics;
     base::Log& log;

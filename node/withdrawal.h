@@ -13,7 +13,7 @@ namespace tholos::node {
 class Withdrawal {
  public:
   struct Deps {
-    const Node& node;
+    const ClusterMember& node;
     DriverDoor& drivers;
     ClientServer& server;
     base::Log& log;

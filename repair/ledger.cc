@@ -134,7 +134,7 @@ void Ledger::Change(const data::TableId& table, const std::function<void(TableRe
   // Watchers may have received rows that no replica has any more.
   if (TokenSet lost = replica::Minus(record.unrecoverable, lost_before);
       !lost.empty() && context_.engine != nullptr) {
-    if (const auto log = storage::ChangeLogsOf(*context_.engine).Find(table))
+    if (const auto log = context_.engine->change_logs().Find(table))
       log->Mark({.tokens = std::move(lost)});
   }
   if (record.gap.tokens.empty()) record.gap = {.version = record.gap.version};

@@ -10,7 +10,7 @@ namespace tholos::repair {
 
 base::Task<void> RememberManifests(Context& context, Ledger& ledger) {
   bool has_new_table = false;
-  for (const auto& [table, number] : co_await storage::UpkeepOf(*context.engine).NewestFiles()) {
+  for (const auto& [table, number] : co_await context.engine->upkeep().NewestFiles()) {
     const uint64_t known = ledger.Peek(table).newest_file;
     if (number <= known) continue;
     has_new_table |= known == 0;

@@ -139,7 +139,7 @@ TokenSet Participant::Unrepaired(const data::TableId& table, const TokenSet& tok
 }
 
 uint64_t Participant::BytesOfAllTokens(const data::TableId& table) const {
-  const uint64_t bytes = storage::UpkeepOf(*context_.engine).SizeOf(table).bytes;
+  const uint64_t bytes = context_.engine->upkeep().SizeOf(table).bytes;
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const auto schema = state->schema().FindTable(table);
   if (bytes == 0 || schema == nullptr) return 0;
@@ -229,7 +229,7 @@ TokenSet Participant::DueForFullPass(const Session& session, const TableRecord& 
 
 Participant::Replied Participant::Begin(Step step) {
   const uint64_t bytes = BytesOfAllTokens(step.table);
-  const storage::Upkeep::StoredSize size = storage::UpkeepOf(*context_.engine).SizeOf(step.table);
+  const storage::Upkeep::StoredSize size = context_.engine->upkeep().SizeOf(step.table);
   THOLOS_CO_RETURN_IF_ERROR(Admit(step));
   const TableRecord& record = ledger_.Peek(step.table);
   const auto session = std::make_shared<Session>(Session{
@@ -364,7 +364,7 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
                               .now_seconds = step.began_seconds};
     if (step.after.has_value() && piece.Contains(step.after->key.token)) command.after = step.after;
     THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult result,
-                               co_await storage::UpkeepOf(*context_.engine).ReadGently(command));
+                               co_await context_.engine->upkeep().ReadGently(command));
     bytes += data::CountBytes(result, /*reversed=*/false);
     if (result.more) {
       page.end = data::LastPosition(result);
@@ -375,7 +375,7 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
     if (page.end.has_value()) break;
   }
   // Proofs and horizons rely on what a replica has shown or was sent, so a power failure must not take that away.
-  THOLOS_CO_RETURN_IF_ERROR(co_await storage::UpkeepOf(*context_.engine).SyncLogs());
+  THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->upkeep().SyncLogs());
   session->uncompared =
       co_await base::RunOn(context_.executor.background(),
                            PreparePage(&page, step.cut_off_seconds, step.end, step.session));
@@ -436,6 +436,7 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
       AppendMutations(table, std::move(updates[next]), context_.mutation_bytes_max, &mutations);
       keys.resize(mutations.size(), key);
     }
+    if (context_.faults.Has("repair_mends_nothing")) mutations.clear();
     std::vector<base::Task<absl::Status>> writes;
     writes.reserve(mutations.size());
     for (std::string& mutation : mutations)
@@ -449,7 +450,7 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
                                  written[i]);
     }
   }
-  THOLOS_CO_RETURN_IF_ERROR(co_await storage::UpkeepOf(*context_.engine).SyncLogs());
+  THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->upkeep().SyncLogs());
   repaired_.Add(updates.size());
   co_return reply;
 }
@@ -525,8 +526,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   // Watchers may have rows that the table has lost. The change log reports a failed sync, and retries it.
   if (!lost.empty() && schema->options.cdc) {
     storage::ChangeMarker marker{.tokens = lost};
-    (co_await storage::ChangeLogsOf(*context_.engine).Mark(schema->id, std::move(marker)))
-        .IgnoreError();
+    (co_await context_.engine->change_logs().Mark(schema->id, std::move(marker))).IgnoreError();
   }
   // A full disk must not keep tombstones from being purged. The failure is logged, and the scheduler retries.
   base::Task<absl::Status> save = session->begin.mode.heals ? ledger_.Save() : ledger_.SaveIfDue();

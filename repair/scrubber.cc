@@ -119,8 +119,7 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
                 .lost_until_seconds = has_unrepaired ? kUnlimited : kNever});
   }
   absl::Status status = co_await ledger_.Save();
-  if (status.ok())
-    status = co_await storage::UpkeepOf(*context_.engine).SetAside(table, std::move(damage));
+  if (status.ok()) status = co_await context_.engine->upkeep().SetAside(table, std::move(damage));
   ledger_.held.erase(held);
   if (!status.ok()) co_return status;
   finding.set_aside = true;
@@ -136,9 +135,9 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
 
 base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId table,
                                                                  bool all_files, Action action) {
-  THOLOS_CO_ASSIGN_OR_RETURN(std::vector<storage::Damage> damages,
-                             co_await storage::UpkeepOf(*context_.engine)
-                                 .FindDamage(table, all_files, &context_.stop_flag));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      std::vector<storage::Damage> damages,
+      co_await context_.engine->upkeep().FindDamage(table, all_files, &context_.stop_flag));
   std::vector<Finding> findings;
   std::string loss;
   for (storage::Damage& damage : damages) {
@@ -206,7 +205,7 @@ base::Task<absl::Status> Scrubber::WatchSuspects() {
   std::erase_if(next_checks_, [this](const auto& of) { return of.second < context_.clock.Now(); });
   std::set<data::TableId> tables;
   for (const auto& [table, retry] : retries_) tables.insert(table);
-  for (const data::TableId& table : co_await storage::UpkeepOf(*context_.engine).SuspectTables())
+  for (const data::TableId& table : co_await context_.engine->upkeep().SuspectTables())
     tables.insert(table);
   for (const data::TableId& table : tables) {
     if (!next_checks_.contains(table) && !context_.runner.stopping())

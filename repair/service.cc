@@ -46,12 +46,11 @@ base::Task<absl::Status> Service::Load() {
 
 base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp catch_up) {
   context_->engine = &engine;
-  storage::UpkeepOf(engine).OnAdoption(
-      [this](const data::TableId& table, sstable::TokenInterval tokens) {
-        context_->state.MarksOf(table)->Add({tokens});
-        context_->state.NoteWrite();
-      });
-  storage::UpkeepOf(engine).BeforeAdoption(std::bind_front(&Service::RecordAdoption, this));
+  engine.upkeep().OnAdoption([this](const data::TableId& table, sstable::TokenInterval tokens) {
+    context_->state.MarksOf(table)->Add({tokens});
+    context_->state.NoteWrite();
+  });
+  engine.upkeep().BeforeAdoption(std::bind_front(&Service::RecordAdoption, this));
   THOLOS_CO_ASSIGN_OR_RETURN(const bool stopped_cleanly, co_await ledger_.LoadMarks());
   crashed_ = !stopped_cleanly;
   detector_ = std::make_unique<LossDetector>(*context_, ledger_, std::move(catch_up));
@@ -192,8 +191,7 @@ base::Task<absl::Status> Service::RecordLoss(ring::ClusterState::Ptr state,
 
 base::Task<std::vector<TableStatus>> Service::Status() {
   std::vector<TableStatus> all;
-  const std::vector<data::TableId> suspects =
-      co_await storage::UpkeepOf(*context_->engine).SuspectTables();
+  const std::vector<data::TableId> suspects = co_await context_->engine->upkeep().SuspectTables();
   std::set<data::TableId> lacking_hints;  // The nil id stands for all tables.
   if (needs_ != nullptr)
     for (const coordinator::RepairNeed& need : needs_->List()) lacking_hints.insert(need.table);

@@ -125,10 +125,9 @@ Task<absl::Status> RangeFetcher::Fetch(Request request) {
   absl::Status status = files.status();
   // Watchers learn whose change log covers the data, also if all of it was deleted and purged.
   if (status.ok())
-    status = co_await storage::ChangeLogsOf(deps_.engine)
-                 .Mark(request.what.name.table,
-                       {storage::ChangeType::kStreamed, TokensOfExport(request.what),
-                        request.source, request.epoch});
+    status = co_await deps_.engine.change_logs().Mark(
+        request.what.name.table, {storage::ChangeType::kStreamed, TokensOfExport(request.what),
+                                  request.source, request.epoch});
   if (status.ok() && !files->empty()) status = co_await CopyAll(request, *std::move(files));
   // If that is lost, the files go by themselves after a while.
   (co_await Ask(request, rpc::Verb::kRangeRelease, Encode(request.what.name), kShortTimeout))
@@ -204,8 +203,8 @@ Task<absl::Status> RangeFetcher::Adopt(const Request& request) {
       entry->name.table, entry->name.name,
       is_restore ? sstable::TokenIntervals{sstable::TokenInterval::All()} : TokensOfExport(*entry));
   if (is_restore)
-    adoption = storage::ChangeLogsOf(deps_.engine)
-                   .Load(entry->name.table, TokensOfExport(*entry), std::move(adoption));
+    adoption = deps_.engine.change_logs().Load(entry->name.table, TokensOfExport(*entry),
+                                               std::move(adoption));
   absl::Status status = co_await std::move(adoption);
   adopting_.erase(entry);
   adopted_.Pulse();

@@ -46,7 +46,7 @@ class RangeFetcher {
   };
   explicit RangeFetcher(Deps deps)
       : deps_(deps),
-        sharing_(storage::SharingOf(deps.engine)),
+        sharing_(deps.engine.sharing()),
         file_ids_(deps.random.Stream("range files")) {}
 
   // What `from` has of the table, in bytes on disk and in memory, roughly.

@@ -58,8 +58,7 @@ class RangeSource {
     // Whether this process has streamed all the ranges that the running ring change gives it.
     std::function<bool()> has_streamed = [] { return false; };
   };
-  explicit RangeSource(Deps deps)
-      : deps_(std::move(deps)), sharing_(storage::SharingOf(deps_.engine)) {}
+  explicit RangeSource(Deps deps) : deps_(std::move(deps)), sharing_(deps_.engine.sharing()) {}
 
   // Before the transport starts.
   void RegisterWith(rpc::Transport& transport);

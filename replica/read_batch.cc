@@ -8,13 +8,12 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "replica/replica.h"
-#include "storage/prefetch.h"
 
 namespace tholos::replica {
 namespace {
 
 // A read holds whole blocks and rows while it runs, whatever its limit is.
-constexpr size_t kReadsTogether = storage::kPrefetchedReadsMax;
+constexpr size_t kReadsTogether = storage::Engine::kPrefetchedReadsMax;
 
 base::Task<void> TakeBatchResult(base::Task<absl::StatusOr<data::EncodedResult>> read, size_t index,
                                  Replica::TakeResult take) {
@@ -29,7 +28,7 @@ base::Task<void> ReadPartOfBatch(Replica* replica, storage::Engine* engine,
     co_await base::YieldIfDue();
     const auto together =
         std::span(own).subspan(first, std::min(kReadsTogether, own.size() - first));
-    storage::PrefetchReads(*engine, together);
+    engine->PrefetchReads(together);
     std::vector<base::Task<void>> waiting;
     for (data::ReadCommand* command : together) {
       const size_t index = command - all;

@@ -309,8 +309,7 @@ base::Task<absl::StatusOr<data::IndexMatches>> Replica::Find(data::IndexQuery qu
 // A step may wait in the engine. The second check finds a range that was cleaned up or lost meanwhile.
 base::Task<absl::StatusOr<data::ScanResult>> Replica::Scan(const data::ScanCommand& command,
                                                            Request request) {
-  storage::Scanning* engine = storage::ScanningOf(deps_.engine);
-  if (engine == nullptr) co_return absl::UnimplementedError("this engine does not scan");
+  storage::Scanning* engine = &deps_.engine.scanning();
   if (!PassesAtOnce(request))
     THOLOS_CO_RETURN_IF_ERROR(co_await Pass(command.table, command.range, Use::kRead, request));
   auto result =

@@ -102,7 +102,7 @@ void ClusterState::NumberDatacenters() {
 
 std::vector<RingToken> ClusterState::MakeRing(Ring which) const {
   const NodeStatus without = which == Ring::kPresent ? NodeStatus::kJoining : NodeStatus::kLeaving;
-  absl::btree_map<std::pair<DatacenterId, std::string>, uint16_t> racks;
+  std::map<std::pair<DatacenterId, std::string>, uint16_t> racks;
   std::vector<RingToken> ring;
   for (const auto& [id, node] : nodes_) {
     const DatacenterId datacenter = datacenter_of_.at(id);
@@ -215,7 +215,7 @@ const NodeInfo* ClusterState::FindByInternode(const base::Endpoint& endpoint) co
 
 absl::StatusOr<const ClusterState::StrategyReplicas*> ClusterState::Find(
     std::string_view keyspace) const {
-  const auto it = strategies_.find(base::ToAbsl(keyspace));
+  const auto it = strategies_.find(keyspace);
   if (it == strategies_.end()) {
     return base::InvalidRequest(base::StrCat("keyspace '", keyspace, "' does not exist"));
   }

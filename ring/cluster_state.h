@@ -35,7 +35,6 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "base/endpoint.h"
@@ -79,7 +78,7 @@ struct NodeInfo {
 using DatacenterId = uint16_t;
 inline constexpr DatacenterId kNoDatacenter = 0xFFFF;
 
-using TokensByNode = absl::btree_map<NodeId, std::vector<data::Token>>;
+using TokensByNode = std::map<NodeId, std::vector<data::Token>>;
 
 // A node fetches anew what it keeps already.
 struct Refetch {
@@ -100,7 +99,7 @@ struct Transition {
   // The replication that keyspaces had, where it changes; the schema has what it will be.
   std::map<std::string, std::map<std::string, std::string>> replication_before;
   TokensByNode tokens_after;  // of nodes that move
-  absl::btree_map<NodeId, Refetch> rebuilds;
+  std::map<NodeId, Refetch> rebuilds;
   // The lowest format level of all members (cluster/metadata.h). During a rolling upgrade, a node
   // sends nothing that a member of this level cannot read.
   uint32_t format_level = UINT32_MAX;
@@ -157,7 +156,7 @@ class ClusterState {
   const data::Schema& schema() const { return *schema_; }
   data::Schema::Ptr schema_ptr() const { return schema_; }
   // By id.
-  const absl::btree_map<NodeId, NodeInfo>& nodes() const { return nodes_; }
+  const std::map<NodeId, NodeInfo>& nodes() const { return nodes_; }
   const NodeInfo* Find(const NodeId& id) const;
   // If two nodes have one address, the one with the smaller id is found.
   const NodeInfo* FindByInternode(const base::Endpoint& endpoint) const;
@@ -209,17 +208,18 @@ class ClusterState {
   uint64_t epoch_ = 0;
   Transition transition_;
   data::Schema::Ptr schema_;
-  absl::btree_map<NodeId, NodeInfo> nodes_;
-  absl::btree_map<base::Endpoint, NodeId> by_internode_;
+  std::map<NodeId, NodeInfo> nodes_;
+  std::map<base::Endpoint, NodeId> by_internode_;
   std::vector<std::string> datacenters_;
-  absl::btree_map<NodeId, DatacenterId> datacenter_of_;
+  std::map<NodeId, DatacenterId> datacenter_of_;
   std::vector<RingToken> present_;   // kNormal and kLeaving nodes
   std::vector<RingToken> future_;    // kNormal and kJoining nodes, where they will be
   std::vector<data::Token> tokens_;  // of both
   bool tokens_change_ = false;       // a node that has tokens joins, leaves or moves
   // By the strategies before and after the transition.
   std::map<std::pair<ReplicationStrategy, ReplicationStrategy>, StrategyReplicasPtr> replicas_;
-  absl::btree_map<std::string, absl::StatusOr<StrategyReplicasPtr>> strategies_;  // by keyspace
+  std::map<std::string, absl::StatusOr<StrategyReplicasPtr>, std::less<>>
+      strategies_;  // by keyspace
 };
 
 // Where the current snapshot is found. Thread-safe.

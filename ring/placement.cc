@@ -1,10 +1,9 @@
 #include "ring/placement.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 
 namespace tholos::ring {
 
@@ -12,13 +11,13 @@ Placement::Placement(const ReplicationStrategy& strategy, const std::vector<Ring
                      const std::vector<std::string>& datacenters)
     : kind_(strategy.kind), ring_(ring) {
   if (kind_ == ReplicationStrategy::Kind::kSimple) {
-    absl::btree_set<NodeId> nodes;
+    std::set<NodeId> nodes;
     for (const RingToken& place : ring) nodes.insert(place.node);
     copies_ = std::min<uint32_t>(strategy.factor, static_cast<uint32_t>(nodes.size()));
     return;
   }
-  std::vector<absl::btree_set<NodeId>> nodes(datacenters.size());
-  std::vector<absl::btree_set<uint16_t>> racks(datacenters.size());
+  std::vector<std::set<NodeId>> nodes(datacenters.size());
+  std::vector<std::set<uint16_t>> racks(datacenters.size());
   for (const RingToken& place : ring) {
     nodes[place.datacenter].insert(place.node);
     racks[place.datacenter].insert(place.rack);

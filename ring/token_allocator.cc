@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -130,7 +131,7 @@ double Imbalance(const OwnerRing& ring, const std::vector<double>& weights) {
 OwnerRing RingOf(const std::vector<NodeInfo>& nodes, const Weights& weights,
                  std::vector<double>* owners) {
   OwnerRing ring;
-  absl::btree_map<NodeId, const NodeInfo*> sorted;
+  std::map<NodeId, const NodeInfo*> sorted;
   for (const NodeInfo& node : nodes) sorted.emplace(node.id, &node);
   for (const auto& [id, node] : sorted) {
     bool owns = false;

@@ -227,7 +227,7 @@ class Balance {
   std::vector<std::string> datacenters_;
   std::vector<RingToken> places_;  // one for each node, without a token
   std::vector<double> weights_;
-  absl::btree_map<NodeId, size_t> numbers_;
+  std::map<NodeId, size_t> numbers_;
   std::vector<RingToken> ring_;
   absl::btree_set<data::Token> taken_;  // now or earlier
   std::vector<Shares> shares_;          // by strategy
@@ -282,8 +282,8 @@ TokensByNode EvenOut(const std::vector<NodeInfo>& nodes,
     Balance recounted(WithTokensForWeights(nodes, weights), strategies, weights);
     if (recounted.Tokens() != before) Descend(recounted, &best);
   }
-  absl::erase_if(best.tokens,
-                 [&before](const auto& node) { return node.second == before.at(node.first); });
+  std::erase_if(best.tokens,
+                [&before](const auto& node) { return node.second == before.at(node.first); });
   return best.tokens;
 }
 

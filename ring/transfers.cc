@@ -1,9 +1,9 @@
 #include "ring/transfers.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "ring/features.h"
 
 namespace tholos::ring {
@@ -214,7 +214,7 @@ const TokenReplicas& ReplicasOf(const ClusterState& state, const Transfer& trans
 }
 
 std::vector<NodeId> Receivers(const ClusterState& state) {
-  absl::btree_set<NodeId> receivers;
+  std::set<NodeId> receivers;
   for (const data::KeyspaceSchema* schema : state.schema().keyspaces()) {
     const auto keyspace = Keyspace::Of(state, *schema);
     if (!keyspace.has_value()) continue;

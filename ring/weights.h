@@ -1,18 +1,18 @@
 // What nodes of different sizes should own. All functions are pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "ring/cluster_state.h"
 #include "ring/strategy.h"
 
 namespace tholos::ring {
 
 // A node with twice the weight of another should own twice as much. One that is not listed has the weight 1.
-using Weights = absl::btree_map<NodeId, double>;
+using Weights = std::map<NodeId, double>;
 
 inline double WeightOf(const Weights& weights, const NodeId& node) {
   const auto found = weights.find(node);

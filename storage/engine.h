@@ -30,6 +30,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,9 +57,13 @@
 
 namespace tholos::storage {
 
+class ChangeLogs;
 class DiskBudget;
 class LogShipping;
+class RangeSharing;
+class Scanning;
 class SnapshotKeeper;
+class Upkeep;
 
 struct EngineDeps {
   const base::Clock& clock;
@@ -239,6 +244,16 @@ class Engine {
   // the read needs the disk or more than one turn. By default it encodes what Read returns.
   virtual base::Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(
       const data::ReadCommand& command, base::Deadline deadline);
+  // Lets the cache misses of up to kPrefetchedReadsMax reads overlap (memtable/lookahead.h). It changes nothing but time.
+  // REQUIRES: the commands have keys of the current shard.
+  static constexpr size_t kPrefetchedReadsMax = 16;
+  virtual void PrefetchReads(std::span<const data::ReadCommand* const> commands) = 0;
+
+  // Its further interfaces, which live as long as it does.
+  virtual Upkeep& upkeep() = 0;           // upkeep.h
+  virtual RangeSharing& sharing() = 0;    // range_sharing.h
+  virtual Scanning& scanning() = 0;       // scan/scanning.h
+  virtual ChangeLogs& change_logs() = 0;  // changes/change_logs.h
 };
 
 }  // namespace tholos::storage

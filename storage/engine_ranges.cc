@@ -297,8 +297,6 @@ Task<absl::Status> ShardedEngine::AdoptLinks(TransferPtr transfer, FilesPtr file
   co_return co_await AdoptIndexed(files, table, std::move(linked), transfer);
 }
 
-RangeSharing& SharingOf(Engine& engine) { return dynamic_cast<RangeSharing&>(engine); }
-
 // Drop -------------------------------------------------------------------------------------------
 
 Task<absl::Status> ShardedEngine::DropRanges(data::TableId table,

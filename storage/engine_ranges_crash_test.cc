@@ -43,7 +43,7 @@ class Moving {
     first_operation = w.world.files().operations();
 
     if (shared_) {
-      co_await Move(co_await SharingOf(*w.engine).ShareRanges(kTable, {kRange}, "x"));
+      co_await Move(co_await w.engine->sharing().ShareRanges(kTable, {kRange}, "x"));
     } else {
       co_await Move(co_await w.engine->ExportRanges(kTable, {kRange}, "x", 1 << 20));
     }
@@ -90,7 +90,7 @@ class Moving {
     const absl::Status copied = co_await Copy(*std::move(files));
     old_may_be_back_ = true;
     if (!copied.ok()) co_return;
-    const absl::Status adopted = shared_ ? co_await SharingOf(*w.engine).AdoptChecked(
+    const absl::Status adopted = shared_ ? co_await w.engine->sharing().AdoptChecked(
                                                kTable, "y", {sstable::TokenInterval::All()})
                                          : co_await w.engine->AdoptIncoming(kTable, "y");
     if (adopted.ok()) old_must_be_back_ = true;

@@ -66,7 +66,7 @@ TEST_F(EngineShare, LargeOnesAreLinkedAndSmallOnesMerged) {
   Open(2);
   PutKeys(0, 300, std::string(200, 'x'));
   for (int i = 300; i < 308; ++i) PutKeys(i, i + 1, "");
-  const auto files = Run(SharingOf(*w_->engine).ShareRanges(kTable, {kRange}, "x"));
+  const auto files = Run(w_->engine->sharing().ShareRanges(kTable, {kRange}, "x"));
   ASSERT_TRUE(files.ok()) << files.status();
   int linked = 0;
   for (const SharedFile& file : *files) {
@@ -87,7 +87,7 @@ TEST_F(EngineShare, LargeOnesAreLinkedAndSmallOnesMerged) {
   const absl::Status taken = Run(TakeShared(w_->world.files(), w_->engine, kTable, "y", *files));
   ASSERT_TRUE(taken.ok()) << taken;
   ASSERT_TRUE(
-      Run(SharingOf(*w_->engine).AdoptChecked(kTable, "y", {sstable::IntervalOf(kRange)})).ok());
+      Run(w_->engine->sharing().AdoptChecked(kTable, "y", {sstable::IntervalOf(kRange)})).ok());
   EXPECT_EQ(Seen(), InRange(0, 308));
   ASSERT_TRUE(Run(first->RemoveExport(kTable, "x")).ok());
   EXPECT_THAT(Transfers(*w_), testing::IsEmpty());
@@ -100,14 +100,14 @@ TEST_F(EngineShare, WhatWasDroppedDoesNotTravel) {
   PutKeys(0, 300, std::string(200, 'x'));
   const TokenRange lower{.start = kRange.start, .end = 0};
   ASSERT_TRUE(Run(w_->engine->DropRanges(kTable, {lower})).ok());
-  const auto files = Run(SharingOf(*w_->engine).ShareRanges(kTable, {kRange}, "x"));
+  const auto files = Run(w_->engine->sharing().ShareRanges(kTable, {kRange}, "x"));
   ASSERT_TRUE(files.ok()) << files.status();
   Engine* first = w_->engine;
   w_->options.directory = "/node/data/another";
   ASSERT_TRUE(w_->OpenNow().ok());
   ASSERT_TRUE(Run(TakeShared(w_->world.files(), w_->engine, kTable, "y", *files)).ok());
   ASSERT_TRUE(
-      Run(SharingOf(*w_->engine).AdoptChecked(kTable, "y", {sstable::IntervalOf(kRange)})).ok());
+      Run(w_->engine->sharing().AdoptChecked(kTable, "y", {sstable::IntervalOf(kRange)})).ok());
   std::set<std::string> expected;
   for (const std::string& key : InRange(0, 300)) {
     if (!lower.Contains(data::DecoratedKey::Of(key).token)) expected.insert(key);

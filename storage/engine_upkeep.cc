@@ -189,6 +189,4 @@ base::Task<absl::StatusOr<Upkeep::PartitionSizes>> ShardedEngine::LargePartition
   co_return sizes;
 }
 
-Upkeep& UpkeepOf(Engine& engine) { return dynamic_cast<Upkeep&>(engine); }
-
 }  // namespace tholos::storage

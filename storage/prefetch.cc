@@ -1,21 +1,15 @@
-#include "storage/prefetch.h"
-
 #include "absl/container/inlined_vector.h"
 #include "storage/shard_engine.h"
 #include "storage/sharded_engine.h"
 
 namespace tholos::storage {
 
-void PrefetchReads(Engine& engine, std::span<const data::ReadCommand* const> commands) {
-  if (auto* sharded = dynamic_cast<ShardedEngine*>(&engine)) sharded->PrefetchReads(commands);
-}
-
 void ShardedEngine::PrefetchReads(std::span<const data::ReadCommand* const> commands) {
   shards_[deps_.executor.current_shard()]->PrefetchReads(commands);
 }
 
 void ShardEngine::PrefetchReads(std::span<const data::ReadCommand* const> commands) {
-  absl::InlinedVector<Lookahead, kPrefetchedReadsMax> ahead;
+  absl::InlinedVector<Lookahead, Engine::kPrefetchedReadsMax> ahead;
   for (const data::ReadCommand* command : commands) {
     if (const auto table = tables_.find(command->table);
         table != tables_.end() && command->key.has_value())

@@ -141,7 +141,7 @@ TEST(PromptedPurge, ScansAndAggregatesOverAFewQueuesSpareTheOtherFiles) {
       EngineWorld& w = table.w;
       EXPECT_TRUE(
           aggregates
-              ? w.world.Run(ScanningOf(*w.engine)->Scan(command, base::Deadline::Infinite())).ok()
+              ? w.world.Run(w.engine->scanning().Scan(command, base::Deadline::Infinite())).ok()
               : w.world.Run(w.Scan(TestTableId(0))).ok());
     });
     EXPECT_EQ(table.Stats().tombstones, 0U) << aggregates;

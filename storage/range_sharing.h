@@ -45,7 +45,4 @@ class RangeSharing {
   virtual double WritePressureNow() = 0;
 };
 
-// `engine` must be one that Engine::Open has given.
-RangeSharing& SharingOf(Engine& engine);
-
 }  // namespace tholos::storage

@@ -51,7 +51,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(const data::ReadCommand& command,
                                                               base::Deadline deadline) override;
   base::Task<bool> PeekRow(data::RowKey key, data::RowState* state) override;
-  void PrefetchReads(std::span<const data::ReadCommand* const> commands);  // prefetch.h
+  void PrefetchReads(std::span<const data::ReadCommand* const> commands) override;
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline) override;
   base::Task<absl::StatusOr<data::ScanResult>> Scan(const data::ScanCommand& command,
@@ -107,7 +107,10 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::StatusOr<PartitionSizes>> LargePartitions(data::TableId table,
                                                              base::Deadline deadline) override;
   StoredSize SizeOf(const data::TableId& table) const override;
-  ChangeLogs& change_logs() { return change_logs_; }
+  Upkeep& upkeep() override { return *this; }
+  RangeSharing& sharing() override { return *this; }
+  Scanning& scanning() override { return *this; }
+  ChangeLogs& change_logs() override { return change_logs_; }
   base::Task<void> Stop() override;
 
  private:

@@ -112,7 +112,4 @@ class Upkeep {
   }
 };
 
-// `engine` must be one that Engine::Open has given.
-Upkeep& UpkeepOf(Engine& engine);
-
 }  // namespace tholos::storage

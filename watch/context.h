@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "coordinator/coordinator.h"
+#include "cql/processor.h"
 #include "cql/query_processor.h"
 #include "replica/repair_state.h"
 #include "replica/replica.h"
@@ -24,7 +25,7 @@ struct Context {
   storage::Engine& engine;
   const replica::RepairState& repair;
   coordinator::Coordinator& coordinator;
-  cql::QueryProcessor& queries;
+  cql::Processor& queries;
   replica::CatchUp catch_up;
   // Returns an epoch that is at least as late as all that the cluster has committed. It runs on shard 0.
   std::function<base::Task<absl::StatusOr<uint64_t>>(base::Deadline)> committed_epoch;

@@ -200,7 +200,7 @@ void Hub::Supervise(uint64_t& epoch, base::Job& job) {
 void Hub::CheckAccess(const std::shared_ptr<Access>& access) {
   cql::auth::Needs needs = cql::auth::ToRead(access->keyspace, access->table);
   needs.existing_role = access->needs_role;
-  const absl::Status allowed = cql::auth::RolesOf(context_.queries).Check(access->who, needs);
+  const absl::Status allowed = context_.queries.roles().Check(access->who, needs);
   if (!absl::IsPermissionDenied(allowed)) return;
   for (const auto& [id, mailbox] : streams_) {
     if (mailbox->access == access) mailbox->End(allowed);

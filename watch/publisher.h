@@ -19,7 +19,7 @@ namespace tholos::watch {
 class Publisher {
  public:
   explicit Publisher(const Context& context)
-      : context_(context), logs_(storage::ChangeLogsOf(context.engine)) {}
+      : context_(context), logs_(context.engine.change_logs()) {}
 
   // kNotFound: the channel is unknown, or the table has no log here.
   base::Task<absl::StatusOr<PollResponse>> Poll(PollRequest request);

@@ -28,9 +28,8 @@ class WatchService final : public Service {
     if (!request.standalone && request.options.consistency != kQuorum &&
         request.options.consistency != kLocalQuorum)
       co_return base::InvalidRequest("Watch reads at QUORUM or LOCAL_QUORUM");
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        cql::WatchedRows watched,
-        co_await cql::WatchableOf(context_.queries).ResolveWatch(request.query, request.options));
+    THOLOS_CO_ASSIGN_OR_RETURN(cql::WatchedRows watched, co_await context_.queries.ResolveWatch(
+                                                             request.query, request.options));
     THOLOS_CO_RETURN_IF_ERROR(co_await CheckHistory(request.cursor));
     auto stream = std::make_unique<LogStream>(*hubs_[context_.executor.current_shard()],
                                               std::move(watched), request);

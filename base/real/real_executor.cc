@@ -44,7 +44,7 @@ RealExecutor::~RealExecutor() {
   for (std::thread& thread : threads_) thread.join();
 }
 
-Loop& RealExecutor::shard(int index) {
+RealLoop& RealExecutor::shard(int index) {
   THOLOS_CHECK(index >= 0 && index < shard_count()) << "shard " << index;
   return *shards_[index];
 }

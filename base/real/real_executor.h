@@ -38,7 +38,7 @@ class RealExecutor final : public Executor {
   ~RealExecutor() override;
 
   int shard_count() const override { return static_cast<int>(shards_.size()); }
-  Loop& shard(int index) override;
+  RealLoop& shard(int index) override;
   Loop& background() override;
   int current_shard() const override;
 

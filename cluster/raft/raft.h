@@ -36,12 +36,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/random.h"
@@ -224,10 +224,10 @@ class Raft {
   base::MonotonicTime election_at_;
 
   // As a candidate.
-  absl::btree_set<NodeId> granted_;
+  std::set<NodeId> granted_;
 
   // As the leader.
-  absl::btree_map<NodeId, Progress> progress_;
+  std::map<NodeId, Progress> progress_;
   base::MonotonicTime heartbeat_at_;
   base::MonotonicTime leading_since_;
   uint64_t begin_index_ = 0;

@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -31,8 +32,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -251,11 +250,11 @@ class ReplicatedLog {
   uint64_t snapshot_index_ = 0;          // of the one on disk
   uint64_t snapshot_applied_bytes_ = 0;  // applied since
 
-  absl::btree_multimap<uint64_t, WaitingPtr> waiting_;  // by index
+  std::multimap<uint64_t, WaitingPtr> waiting_;  // by index
   // So that a request which arrives twice is appended once; the oldest go first.
-  absl::btree_map<base::Uuid, WaitingPtr> proposals_;
+  std::map<base::Uuid, WaitingPtr> proposals_;
   std::deque<base::Uuid> proposals_by_age_;
-  absl::btree_map<uint64_t, std::shared_ptr<base::Completion<std::optional<uint64_t>>>> reads_;
+  std::map<uint64_t, std::shared_ptr<base::Completion<std::optional<uint64_t>>>> reads_;
 
   std::set<base::Endpoint> fetching_;
   base::MonotonicTime fetch_overdue_;  // from then on another peer may be asked too
@@ -265,8 +264,8 @@ class ReplicatedLog {
 
   NodeId known_leader_;  // of a node that is no voter
   size_t asked_ = 0;     // voters in turn, for the leader
-  absl::btree_map<NodeId, base::Endpoint> heard_from_;
-  absl::btree_set<LogId> refused_logs_;
+  std::map<NodeId, base::Endpoint> heard_from_;
+  std::set<LogId> refused_logs_;
 
   // What NoteChanges saw last.
   bool led_ = false;

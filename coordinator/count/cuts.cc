@@ -180,7 +180,7 @@ base::Task<absl::StatusOr<CutReport>> CounterCuts::Respect(data::Timestamp cut,
                                                            base::Deadline deadline) {
   THOLOS_CO_RETURN_IF_ERROR(co_await incarnation_.RaiseCut(cut, deadline));
   HintStore& hints = shard_.writes.hints;
-  const bool has_hints = hints.totals().pending_bytes > 0 || hints.metrics().bytes.value() > 0;
+  const bool has_hints = hints.totals().pending_bytes > 0 || hints.totals().BytesOnDisk() > 0;
   co_return CutReport{.cut = incarnation_.cut(),
                       .wall_micros = shard_.clock.WallMicros(),
                       .epoch = shard_.cluster.state.Get()->epoch(),

@@ -78,8 +78,7 @@ base::Task<absl::Status> CounterIncarnation::RaiseCut(data::Timestamp cut,
   // The row's timestamp is the cut, so the largest one stays on disk.
   THOLOS_CO_RETURN_IF_ERROR(co_await table_.Put({kCutKey, data::EncodeBigint(cut), cut}, deadline));
   // With periodic syncs a fold could outlast its cut, and would then hide all increments under the earlier one.
-  if (auto* upkeep = dynamic_cast<storage::Upkeep*>(&deps_.engine))
-    THOLOS_CO_RETURN_IF_ERROR(co_await upkeep->SyncLogs());
+  THOLOS_CO_RETURN_IF_ERROR(co_await deps_.engine.upkeep().SyncLogs());
   stored_cut_ = cut;
   co_return absl::OkStatus();
 }

@@ -7,10 +7,10 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
+#include <set>
 #include <span>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "base/async/task.h"
 #include "base/clock.h"
@@ -84,7 +84,7 @@ class HintReplayer {
 
   // remote_hints.cc
   struct Message;
-  using Outcomes = absl::btree_map<ring::NodeId, absl::Status>;
+  using Outcomes = std::map<ring::NodeId, absl::Status>;
   // Returns the live nodes through which a target in another datacenter gets its hints.
   std::vector<ring::NodeId> RelaysTo(const ring::NodeId& target) const;
   bool AwaitsLateNodes(const ring::NodeId& target);
@@ -97,9 +97,9 @@ class HintReplayer {
   const Deps deps_;
   std::atomic<bool> stop_flag_ = false;
   size_t relay_turn_ = 0;
-  absl::btree_map<ring::NodeId, base::MonotonicTime> last_down_;  // of datacenters
+  std::map<ring::NodeId, base::MonotonicTime> last_down_;  // of datacenters
   base::JobRunner jobs_;
-  absl::btree_set<ring::NodeId> visited_;  // Each of these has a job.
+  std::set<ring::NodeId> visited_;  // Each of these has a job.
 };
 
 }  // namespace tholos::coordinator

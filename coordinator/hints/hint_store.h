@@ -7,11 +7,11 @@
 // limits are those of the node. What an earlier run left, with however many shards, is shard 0's.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/async/scope.h"
@@ -64,7 +64,7 @@ class HintStore {
   struct Shard {
     base::Gate adding;
     base::Scope writing;
-    absl::btree_map<ring::NodeId, std::unique_ptr<HintLog>> logs;
+    std::map<ring::NodeId, std::unique_ptr<HintLog>> logs;
     base::MonotonicTime warned_full_until;
   };
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/container/btree_map.h"
 #include "base/mutex.h"
 #include "base/rate_limiter.h"
 #include "base/time.h"
@@ -31,12 +31,19 @@ class HintTotals {
     return *found;
   }
 
+  uint64_t BytesOnDisk() ABSL_LOCKS_EXCLUDED(mutex_) {
+    base::MutexLock lock(&mutex_);
+    uint64_t bytes = 0;
+    for (const auto& [id, target] : targets_) bytes += target->bytes;
+    return bytes;
+  }
+
   std::atomic<uint64_t> pending_bytes = 0;  // on their way to disk
   base::RateLimiter replayed;
 
  private:
   base::Mutex mutex_;
-  absl::btree_map<ring::NodeId, std::unique_ptr<Target>> targets_ ABSL_GUARDED_BY(mutex_);
+  std::map<ring::NodeId, std::unique_ptr<Target>> targets_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tholos::coordinator

@@ -23,6 +23,13 @@ class FaultyEngine final : public storage::Engine {
   FaultyEngine(std::unique_ptr<storage::Engine> engine, const EngineFaults& faults)
       : engine_(std::move(engine)), faults_(faults) {}
 
+  storage::Upkeep& upkeep() override { return engine_->upkeep(); }
+  storage::RangeSharing& sharing() override { return engine_->sharing(); }
+  storage::Scanning& scanning() override { return engine_->scanning(); }
+  storage::ChangeLogs& change_logs() override { return engine_->change_logs(); }
+  void PrefetchReads(std::span<const data::ReadCommand* const> commands) override {
+    engine_->PrefetchReads(commands);
+  }
   Task<absl::Status> SetSchema(data::Schema::Ptr schema) override {
     return engine_->SetSchema(std::move(schema));
   }

@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "base/async/run_now.h"
 #include "base/async/task.h"
@@ -135,7 +134,7 @@ class Writer {
   base::Task<void> CheckRelay(ring::NodeId relay, ring::NodeId neighbour);
 
   ShardContext& shard_;
-  absl::btree_map<ring::NodeId, Relay> relays_;
+  std::map<ring::NodeId, Relay> relays_;
   // A new datacenter renumbers the others, which then share their queues for one timeout.
   mutable std::map<ring::DatacenterId, RemoteQueue> remote_queues_;
 };

@@ -24,7 +24,7 @@ class Passwords : public testing::Test {
 
   MemoryNode node_;
   PasswordAuthenticator authenticator_{{node_.world.clock(), node_.world.executor(),
-                                        node_.world.random(), RolesOf(*node_.processor)}};
+                                        node_.world.random(), node_.processor->roles()}};
 };
 
 TEST_F(Passwords, GuessingComesToAnEnd) {

@@ -97,7 +97,4 @@ class Roles {
 // The error while Roles::book is null.
 absl::Status RolesNotReadYet();
 
-// `queries` is from MakeQueryProcessor.
-Roles& RolesOf(QueryProcessor& queries);
-
 }  // namespace tholos::cql::auth

@@ -113,7 +113,7 @@ class MemoryNode {
   MemoryRoleService roles{world.clock(), state};
   MemorySchemaService schema{world.clock(), state, roles};
   std::string keyspace;
-  std::unique_ptr<QueryProcessor> processor;
+  std::unique_ptr<Processor> processor;
 
  private:
   absl::StatusOr<QueryResult> Kept(absl::StatusOr<QueryResult> result);

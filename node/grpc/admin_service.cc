@@ -217,22 +217,22 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetStopCheck(grpc::CallbackServerContext* call,
                                          const pb::GetStopCheckRequest* request,
                                          pb::StopCheck* response) override {
-    return Run(call, *request, FillStopCheck(deps_.node, *request, *response));
+    return Run(call, *request, FillStopCheck(deps_.node.health(), *request, *response));
   }
   grpc::ServerUnaryReactor* GetUpgrade(grpc::CallbackServerContext* call,
                                        const pb::GetUpgradeRequest* request,
                                        pb::Upgrade* response) override {
-    return Run(call, *request, FillUpgrade(deps_.node, *response));
+    return Run(call, *request, FillUpgrade(deps_.node.health(), *response));
   }
   grpc::ServerUnaryReactor* HoldUpgrade(grpc::CallbackServerContext* call,
                                         const pb::HoldUpgradeRequest* request,
                                         pb::Upgrade* response) override {
-    return Run(call, *request, RunHoldUpgrade(deps_.node, *response));
+    return Run(call, *request, RunHoldUpgrade(deps_.node.health(), *response));
   }
   grpc::ServerUnaryReactor* FinalizeUpgrade(grpc::CallbackServerContext* call,
                                             const pb::FinalizeUpgradeRequest* request,
                                             pb::Upgrade* response) override {
-    return Run(call, *request, RunFinalizeUpgrade(deps_.node, *response));
+    return Run(call, *request, RunFinalizeUpgrade(deps_.node.health(), *response));
   }
   grpc::ServerUnaryReactor* ChangeRing(grpc::CallbackServerContext* call,
                                        const pb::ChangeRingRequest* request,
@@ -549,7 +549,7 @@ class AdminService : public pb::Admin::CallbackService {
       THOLOS_CO_ASSIGN_OR_RETURN(const double owns, cluster->Ownership(keyspace, peer.info.id));
       node->set_owns(owns);
     }
-    if (request.readiness()) co_await FillReadiness(deps_.node, response);
+    if (request.readiness()) co_await FillReadiness(deps_.node.health(), response);
     co_return absl::OkStatus();
   }
 

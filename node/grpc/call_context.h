@@ -231,7 +231,7 @@ class CallContext {
 
   const ClientServiceOptions options_;
   const ClientServiceDeps deps_;
-  cql::PointWrites* const point_writes_ = dynamic_cast<cql::PointWrites*>(&deps_.queries);
+  cql::PointWrites* const point_writes_ = deps_.queries.point_writes();
   const std::shared_ptr<Uploads> uploads_ =
       std::make_shared<Uploads>(shard(0), options_.request_bytes_max, options_.stall_timeout);
   Callers callers_{deps_, uploads_};

@@ -13,7 +13,7 @@
 namespace tholos::node {
 namespace {
 
-absl::StatusOr<std::set<ring::NodeId>> NodesToStop(Node& node,
+absl::StatusOr<std::set<ring::NodeId>> NodesToStop(ClusterMember& node,
                                                    const v1::GetStopCheckRequest& request) {
   const cluster::Metadata& now = *node.metadata().metadata();
   std::set<ring::NodeId> nodes;
@@ -56,8 +56,8 @@ absl::StatusOr<std::set<coordinator::ConsistencyLevel>> LevelsToCheck(
 
 }  // namespace
 
-base::Task<void> FillReadiness(Node& node, v1::GetStatusResponse& response) {
-  const auto reports = co_await node.health().readiness.Survey();
+base::Task<void> FillReadiness(Health& health, v1::GetStatusResponse& response) {
+  const auto reports = co_await health.readiness.Survey();
   for (v1::NodeStatus& status : *response.mutable_nodes()) {
     const auto found = std::ranges::find(reports, status.host_id(),
                                          [](const auto& each) { return each.first.ToString(); });
@@ -68,8 +68,9 @@ base::Task<void> FillReadiness(Node& node, v1::GetStatusResponse& response) {
   }
 }
 
-base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest& request,
+base::Task<absl::Status> FillStopCheck(Health& health, const v1::GetStopCheckRequest& request,
                                        v1::StopCheck& response) {
+  ClusterMember& node = health.context.node;
   THOLOS_CO_ASSIGN_OR_RETURN(const auto stopping, NodesToStop(node, request));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto levels, LevelsToCheck(request));
   const std::set<std::string> ignored(request.ignored_keyspaces().begin(),
@@ -78,7 +79,7 @@ base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest
     if (node.cluster()->schema().FindKeyspace(keyspace) == nullptr)
       co_return absl::NotFoundError("there is no keyspace " + keyspace);
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const StopCheck check, co_await CheckStop(node, stopping, levels));
+  THOLOS_CO_ASSIGN_OR_RETURN(const StopCheck check, co_await CheckStop(health, stopping, levels));
   std::vector<PeerView> peers = node.Peers();
   std::ranges::sort(peers, {}, [](const PeerView& peer) { return peer.info.internode.ToString(); });
   for (const PeerView& peer : peers) {
@@ -108,9 +109,9 @@ base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> FillUpgrade(Node& node, v1::Upgrade& response) {
-  const auto reports = co_await node.health().hold.Everywhere(FormatHold::Action::kReport);
-  const cluster::Metadata& now = *node.metadata().metadata();
+base::Task<absl::Status> FillUpgrade(Health& health, v1::Upgrade& response) {
+  const auto reports = co_await health.hold.Everywhere(FormatHold::Action::kReport);
+  const cluster::Metadata& now = *health.context.node.metadata().metadata();
   response.set_level(now.FormatLevel());
   for (const auto& [id, member] : now.members) {
     v1::Upgrade::Node* message = response.add_nodes();
@@ -124,14 +125,14 @@ base::Task<absl::Status> FillUpgrade(Node& node, v1::Upgrade& response) {
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> RunHoldUpgrade(Node& node, v1::Upgrade& response) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await node.health().hold.Hold());
-  co_return co_await FillUpgrade(node, response);
+base::Task<absl::Status> RunHoldUpgrade(Health& health, v1::Upgrade& response) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await health.hold.Hold());
+  co_return co_await FillUpgrade(health, response);
 }
 
-base::Task<absl::Status> RunFinalizeUpgrade(Node& node, v1::Upgrade& response) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await node.health().hold.Finalize());
-  co_return co_await FillUpgrade(node, response);
+base::Task<absl::Status> RunFinalizeUpgrade(Health& health, v1::Upgrade& response) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await health.hold.Finalize());
+  co_return co_await FillUpgrade(health, response);
 }
 
 }  // namespace tholos::node

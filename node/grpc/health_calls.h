@@ -3,17 +3,17 @@
 
 #include "absl/status/status.h"
 #include "base/async/task.h"
-#include "node/node.h"
+#include "node/health/health.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::node {
 
 // Adds each node's own verdict to a response that lists the nodes.
-base::Task<void> FillReadiness(Node& node, v1::GetStatusResponse& response);
-base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest& request,
+base::Task<void> FillReadiness(Health& health, v1::GetStatusResponse& response);
+base::Task<absl::Status> FillStopCheck(Health& health, const v1::GetStopCheckRequest& request,
                                        v1::StopCheck& response);
-base::Task<absl::Status> FillUpgrade(Node& node, v1::Upgrade& response);
-base::Task<absl::Status> RunHoldUpgrade(Node& node, v1::Upgrade& response);
-base::Task<absl::Status> RunFinalizeUpgrade(Node& node, v1::Upgrade& response);
+base::Task<absl::Status> FillUpgrade(Health& health, v1::Upgrade& response);
+base::Task<absl::Status> RunHoldUpgrade(Health& health, v1::Upgrade& response);
+base::Task<absl::Status> RunFinalizeUpgrade(Health& health, v1::Upgrade& response);
 
 }  // namespace tholos::node

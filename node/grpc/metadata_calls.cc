@@ -9,7 +9,8 @@
 
 namespace tholos::node {
 
-base::Task<absl::Status> FillMetadataLog(Node& node, v1::GetMetadataLogResponse& response) {
+base::Task<absl::Status> FillMetadataLog(ClusterMember& node,
+                                         v1::GetMetadataLogResponse& response) {
   const cluster::raft::ReplicatedLog& log = node.metadata().log();
   const ring::ClusterState::Ptr state = node.cluster();
   response.set_epoch(state->epoch());
@@ -25,7 +26,7 @@ base::Task<absl::Status> FillMetadataLog(Node& node, v1::GetMetadataLogResponse&
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
+base::Task<absl::Status> RunTakeOverMetadataLog(ClusterMember& node,
                                                 const v1::TakeOverMetadataLogRequest& request,
                                                 v1::GetMetadataLogResponse& response) {
   if (!request.voters_are_lost()) {
@@ -37,7 +38,7 @@ base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
   co_return co_await FillMetadataLog(node, response);
 }
 
-base::Task<absl::Status> FillLogins(Node& node, v1::Logins& response) {
+base::Task<absl::Status> FillLogins(ClusterMember& node, v1::Logins& response) {
   const cluster::Metadata::Ptr metadata = node.metadata().metadata();
   response.set_recorded(feature::kRoles.IsOnAt(metadata->FormatLevel()));
   for (const auto& [id, member] : metadata->members) {
@@ -50,7 +51,7 @@ base::Task<absl::Status> FillLogins(Node& node, v1::Logins& response) {
 }
 
 // A node that has missed the entry fetches it at its start.
-base::Task<absl::Status> RunOpenLogins(Node& node, const v1::OpenLoginsRequest& request,
+base::Task<absl::Status> RunOpenLogins(ClusterMember& node, const v1::OpenLoginsRequest& request,
                                        v1::Logins& response) {
   const base::Deadline deadline = base::Loop::Current().clock().Now() + absl::Seconds(5);
   const cluster::SetAccess lower{

@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "base/async/task.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
 
 namespace tholos::v1 {
 class GetMetadataLogResponse;
@@ -14,12 +14,12 @@ class TakeOverMetadataLogRequest;
 
 namespace tholos::node {
 
-base::Task<absl::Status> FillMetadataLog(Node& node, v1::GetMetadataLogResponse& response);
-base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
+base::Task<absl::Status> FillMetadataLog(ClusterMember& node, v1::GetMetadataLogResponse& response);
+base::Task<absl::Status> RunTakeOverMetadataLog(ClusterMember& node,
                                                 const v1::TakeOverMetadataLogRequest& request,
                                                 v1::GetMetadataLogResponse& response);
-base::Task<absl::Status> FillLogins(Node& node, v1::Logins& response);
-base::Task<absl::Status> RunOpenLogins(Node& node, const v1::OpenLoginsRequest& request,
+base::Task<absl::Status> FillLogins(ClusterMember& node, v1::Logins& response);
+base::Task<absl::Status> RunOpenLogins(ClusterMember& node, const v1::OpenLoginsRequest& request,
                                        v1::Logins& response);
 
 }  // namespace tholos::node

@@ -16,34 +16,9 @@ namespace {
 constexpr absl::Duration kStoreTimeout = absl::Seconds(5);
 constexpr absl::Duration kSpreadTimeout = absl::Seconds(3);
 
-bool IsChangeable(std::string_view name) {
-  constexpr std::string_view kNames[] = {"batch_bytes_max",
-                                         "batch_bytes_warn",
-                                         "batch_partitions_warn",
-                                         "collection_elements_max",
-                                         "collection_elements_warn",
-                                         "filtered_rows_max",
-                                         "hinted_handoff",
-                                         "hints_delivery",
-                                         "hints_rate",
-                                         "hints_window",
-                                         "inter_dc_stream_rate",
-                                         "log_level",
-                                         "partition_reads_per_second",
-                                         "partition_writes_per_second",
-                                         "remove_dead_after",
-                                         "repair_rate",
-                                         "request_timeout",
-                                         "slow_request",
-                                         "stream_rate",
-                                         "tombstones_max",
-                                         "tombstones_warn"};
-  return std::ranges::count(kNames, name) > 0;
-}
-
 absl::StatusOr<const ConfigKey*> FindChangeable(std::string_view name) {
   THOLOS_ASSIGN_OR_RETURN(const ConfigKey* key, FindConfigKey(name));
-  if (IsChangeable(name)) return key;
+  if (key->is_live) return key;
   return base::InvalidRequest(base::StrCat(name, " changes only with a restart",
                                            name == "weight" ? ", or with `tholos weight`" : ""));
 }
@@ -66,28 +41,12 @@ std::string SourceIn(const Config& config, const std::string& name) {
 
 }  // namespace
 
-RuntimeSettings::RuntimeSettings(const Config& config, NodeOptions options, ProcessLog& log)
-    : at_start_(config),
-      lasting_(config),
-      config_(config),
-      options_(std::move(options)),
-      request_timeout_(config.request_timeout),
-      log_(log) {
-  SetTunables();
-}
-
-void RuntimeSettings::SetTunables() const {
-  request_timeout_.Set(config_.request_timeout);
-  options_.hinted_handoff.Set(config_.hinted_handoff);
-  options_.hints_delivery.Set(config_.hints_delivery);
-  options_.hints_rate.Set(config_.hints_rate);
-  options_.hints_window.Set(config_.hints_window);
-  options_.partition_rates.reads_per_second.Set(config_.partition_reads_per_second);
-  options_.partition_rates.writes_per_second.Set(config_.partition_writes_per_second);
-  options_.slow_request.Set(config_.slow_request);
-  const bool removes = config_.remove_dead_after != absl::InfiniteDuration();
-  options_.remove_dead_after.Set(removes ? config_.remove_dead_after : absl::ZeroDuration());
-}
+RuntimeSettings::RuntimeSettings(const Config& running, ProcessLog& log)
+    : running_(running),
+      at_start_(Unshared(running)),
+      lasting_(at_start_),
+      config_(at_start_),
+      log_(log) {}
 
 // Other calls of the Admin service change these settings too.
 Config RuntimeSettings::Current() const {
@@ -95,8 +54,7 @@ Config RuntimeSettings::Current() const {
   if (node_ == nullptr) return config;
   config.stream_rate = node_->coordinator().bulk_traffic().limits().streams;
   config.inter_dc_stream_rate = node_->coordinator().bulk_traffic().limits().between_datacenters;
-  config.repair_rate = node_->repair().options().bytes_per_second;
-  config.derives_repair_rate = node_->repair().options().derives_rate;
+  config.repair = node_->repair().options();
   config.log_level = log_.Levels()[std::string(ProcessLog::kRoot)];
   return config;
 }
@@ -105,7 +63,7 @@ std::map<std::string, std::string> RuntimeSettings::Changed() const {
   const Config config = Current();
   std::map<std::string, std::string> changed;
   for (const ConfigKey& key : ConfigKeys())
-    if (IsChangeable(key.name) && key.show(config) != key.show(lasting_))
+    if (key.is_live && key.show(config) != key.show(lasting_))
       changed.emplace(key.name, key.show(config));
   return changed;
 }
@@ -129,7 +87,7 @@ base::Task<absl::Status> RuntimeSettings::Get(v1::GetSettingsRequest request,
       setting.add_overrides(base::StrCat(lasting, ": ", key.show(lasting_)));
     if (at_start != "default" && setting.source() != at_start)
       setting.add_overrides(base::StrCat(at_start, ": ", key.show(at_start_)));
-    setting.set_changeable(IsChangeable(key.name));
+    setting.set_changeable(key.is_live);
   }
   co_return absl::OkStatus();
 }
@@ -141,12 +99,12 @@ base::Task<void> RuntimeSettings::PutIntoForce(Values values) {
   status.Update(log_.SetLevel(ProcessLog::kRoot, config_.log_level));
   if (!status.ok())
     log_.Error("node", base::StrCat("a setting is not in force: ", status.message()));
-  SetTunables();
+  SetTunables(config_, running_);
   if (values.contains("stream_rate") || values.contains("inter_dc_stream_rate"))
     node_->coordinator().bulk_traffic().SetLimits(
         {config_.stream_rate, config_.inter_dc_stream_rate});
   if (values.contains("repair_rate"))
-    node_->repair().SetRate(config_.repair_rate, config_.derives_repair_rate);
+    node_->repair().SetRate(config_.repair.bytes_per_second, config_.repair.derives_rate);
   // A later change may overtake this one on its way through the shards.
   ++changes_;
   for (uint64_t spread = 0; std::exchange(spread, changes_) != changes_;)

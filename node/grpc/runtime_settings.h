@@ -7,12 +7,10 @@
 #include <map>
 #include <string>
 
-#include "base/tunable.h"
 #include "cluster/intent.h"
 #include "node/config.h"
 #include "node/log.h"
 #include "node/node.h"
-#include "node/node_options.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::node {
@@ -20,9 +18,8 @@ namespace tholos::node {
 // On shard 0, but for the constructor.
 class RuntimeSettings {
  public:
-  // Gives the tunable members of `options` their values, and keeps sharing them.
-  RuntimeSettings(const Config& config, NodeOptions options, ProcessLog& log);
-  const base::Tunable<absl::Duration>& request_timeout() const { return request_timeout_; }
+  // `running` shares its tunable members with the options of the node and its servers.
+  RuntimeSettings(const Config& running, ProcessLog& log);
 
   // For NodeOptions::take_stored_settings, which comes before Get and Set. A value that this node cannot use is logged and ignored.
   base::Task<void> TakeStored(Node& node);
@@ -35,18 +32,16 @@ class RuntimeSettings {
   using Values = std::map<std::string, std::string>;
 
   Config Current() const;
-  void SetTunables() const;
   // REQUIRES: the settings are changeable, and each value is valid by itself.
   base::Task<void> PutIntoForce(Values values);
   base::Task<absl::Status> Store(v1::SetSettingsRequest request, Values values);
 
+  const Settings running_;
   const Config at_start_;
   cluster::StoredSettings stored_;
   Config lasting_;  // at_start_ with the stored values
   Config config_;
   uint64_t changes_ = 0;  // of config_
-  const NodeOptions options_;
-  const base::Tunable<absl::Duration> request_timeout_;
   ProcessLog& log_;
   Node* node_ = nullptr;
 };

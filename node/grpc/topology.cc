@@ -16,14 +16,14 @@ namespace pb = ::tholos::v1;
 
 bool Listed(const ring::NodeInfo& info) { return info.status != ring::NodeStatus::kJoining; }
 
-bool Up(const Node& node, const ring::NodeInfo& info) {
+bool Up(const ClusterMember& node, const ring::NodeInfo& info) {
   return info.serving && node.liveness().IsAlive(info.id) &&
          !(info.id == node.id() && node.liveness().has_withdrawn());
 }
 
 // host id | hash of (epoch | an octet for each node: whether it is up). An epoch belongs to a node
 // and to its life: hence the host, and what the epoch stands for is hashed with it.
-std::string VersionOf(const Node& node, const ring::ClusterState& cluster) {
+std::string VersionOf(const ClusterMember& node, const ring::ClusterState& cluster) {
   std::string facts = node.cluster_id().Get();
   base::PutBigEndian64(&facts, cluster.epoch());
   base::PutBigEndian64(&facts, cluster.schema().digest());
@@ -38,7 +38,8 @@ std::string VersionOf(const Node& node, const ring::ClusterState& cluster) {
 
 using NodeIndexes = std::map<ring::NodeId, uint32_t>;
 
-NodeIndexes AddNodes(const Node& node, const ring::ClusterState& cluster, pb::Topology* out) {
+NodeIndexes AddNodes(const ClusterMember& node, const ring::ClusterState& cluster,
+                     pb::Topology* out) {
   NodeIndexes indexes;
   for (const auto& [id, info] : cluster.nodes()) {
     if (!Listed(info)) continue;
@@ -70,7 +71,8 @@ void FillPlacement(const std::vector<ring::RangeReplicas>& ranges, const NodeInd
 
 }  // namespace
 
-void FillTopology(const Node& node, const pb::TopologyRequest& request, pb::Topology* out) {
+void FillTopology(const ClusterMember& node, const pb::TopologyRequest& request,
+                  pb::Topology* out) {
   const ring::ClusterState::Ptr cluster = node.cluster();
   out->set_version(VersionOf(node, *cluster));
   if (request.known_version() == out->version()) return;

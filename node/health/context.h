@@ -1,6 +1,7 @@
 // What the parts of node/health/ share (docs/internals/health.md).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -9,7 +10,8 @@
 #include "base/async/when_all.h"
 #include "base/job_runner.h"
 #include "gossip/health_notice.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
 
 namespace tholos::gossip {
 class Gossiper;
@@ -18,15 +20,28 @@ namespace tholos::cluster {
 class Membership;
 }
 
+namespace tholos::cql::auth {
+class Roles;
+}
+
+namespace tholos::storage {
+class DiskBudget;
+}
+
 namespace tholos::node {
+
+class Encryption;
 
 // All that it refers to outlives those parts.
 struct HealthContext {
-  Node& node;
+  ClusterMember& node;
   const NodeOptions& options;
   const NodeDeps& deps;
   gossip::Gossiper& gossiper;
   cluster::Membership& membership;
+  storage::DiskBudget& disk;
+  Encryption& encryption;
+  std::function<cql::auth::Roles&()> roles;  // They are built later.
 
   // The other members that respond to gossip, including those that have withdrawn.
   std::vector<ring::NodeInfo> ReachablePeers() const;

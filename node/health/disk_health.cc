@@ -116,13 +116,13 @@ base::Task<DiskJudge::Outcome> DiskHealth::WriteTo(ProbeFile& disk) {
 }
 
 DiskJudge::Surroundings DiskHealth::LookAround() const {
-  const Node& node = context_.node;
+  const ClusterMember& node = context_.node;
   const ring::ClusterState::Ptr state = node.cluster();
   const ring::DatacenterId own = state->DatacenterOf(node.id());
   DiskJudge::Surroundings around;
   std::vector<absl::Duration> times;
   for (const bool everywhere : {false, true}) {
-    around = {.log_has_failed = node.disk().log_has_failed()};
+    around = {.log_has_failed = context_.disk.log_has_failed()};
     times.clear();
     for (const auto& [id, peer] : state->nodes()) {
       if (id == node.id() || peer.status == ring::NodeStatus::kJoining ||

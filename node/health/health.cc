@@ -12,8 +12,8 @@ std::vector<ring::NodeInfo> HealthContext::ReachablePeers() const {
   std::vector<ring::NodeInfo> peers;
   const ring::ClusterState::Ptr state = node.cluster();
   for (const auto& [id, peer] : state->nodes()) {
-    if (id != node.id() && node.life() == Node::Life::kServing && gossiper.IsReachable(id) &&
-        gossiper.AddressOf(id) == peer.internode)
+    if (id != node.id() && node.life() == ClusterMember::Life::kServing &&
+        gossiper.IsReachable(id) && gossiper.AddressOf(id) == peer.internode)
       peers.push_back(peer);
   }
   return peers;
@@ -38,7 +38,7 @@ void Health::BeginStop(base::Scope& scope) {
 }
 
 std::vector<PeerView> Health::Peers() const {
-  Node& node = context.node;
+  ClusterMember& node = context.node;
   const ring::ClusterState::Ptr cluster = node.cluster();
   const auto& members = node.metadata().metadata()->members;
   std::vector<PeerView> peers;

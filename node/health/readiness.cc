@@ -46,13 +46,13 @@ Readiness::Readiness(const HealthContext& context) : context_(context) {
 
 ReadinessVerdict Readiness::verdict() const {
   using Verdict = ReadinessVerdict;
-  const Node& node = context_.node;
+  const ClusterMember& node = context_.node;
   if (node.liveness().has_withdrawn())
     return {Verdict::kNotReady, "the node has withdrawn, because its disk hung or failed"};
   if (context_.options.takes_drivers != nullptr && !context_.options.takes_drivers())
     return {Verdict::kNotReady, "the drivers' port is shut"};
   // A node that only refuses new data still reads and coordinates.
-  if (node.disk().space().Room(storage::DiskUse::kFlush) <= 0)
+  if (context_.disk.space().Room(storage::DiskUse::kFlush) <= 0)
     return {Verdict::kNotReady, "the disk is full: its reserve is used up"};
   const ring::ClusterState::Ptr state = node.cluster();
   int peers = 0;

@@ -60,17 +60,18 @@ base::Task<absl::Status> StartCheck::Check() {
   THOLOS_CO_ASSIGN_OR_RETURN(const NextStart next, co_await context_.options.rehearse_start());
   verdict_.warning = next.warning;
   due_ = context_.deps.clock.Now() + next.check_again_in;
-  Node& node = context_.node;
+  ClusterMember& node = context_.node;
   if (next.access.has_value())
     THOLOS_CO_RETURN_IF_ERROR(
         cluster::CheckAccess(*node.metadata().metadata(), node.id(), *next.access));
-  if (next.permissions_by_default) THOLOS_CO_RETURN_IF_ERROR(CheckDefaultPermissions(node));
+  if (next.permissions_by_default)
+    THOLOS_CO_RETURN_IF_ERROR(CheckDefaultPermissions(node, context_.roles()));
   if (!next.cluster_name.empty())
     THOLOS_CO_RETURN_IF_ERROR(
         co_await cluster::CheckPlaceOfStart(context_.deps.fs, context_.options.data_directory,
                                             {next.cluster_name, next.datacenter, next.rack}));
   if (context_.options.faults.Has("next_start_keys_unchecked")) co_return absl::OkStatus();
-  co_return co_await node.encryption().CheckNextStart(next.master_keys);
+  co_return co_await context_.encryption.CheckNextStart(next.master_keys);
 }
 
 base::Task<StartVerdict> StartCheck::Fresh() {

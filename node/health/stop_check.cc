@@ -16,7 +16,8 @@ using coordinator::ConsistencyLevel;
 using ReadinessReports = ResponsesByNode<ReadinessReport>;
 
 // It is empty for a node that the others can rely on.
-std::string WhyUnavailable(Node& node, const PeerView& peer, const ReadinessReports& reports) {
+std::string WhyUnavailable(ClusterMember& node, const PeerView& peer,
+                           const ReadinessReports& reports) {
   const auto own = reports.find(peer.info.id);
   if (!peer.health.can_write()) return peer.health.Describe();
   if (own == reports.end()) return "it is down";
@@ -113,12 +114,12 @@ void AddUnreached(const StopScenario& scenario, const ReadinessReports& reports,
 }
 
 // A node that has not responded to the survey is down or hangs, and has nothing to lose by a stop.
-base::Task<void> AddFailingStarts(Node& node, const std::set<ring::NodeId>& stopping,
+base::Task<void> AddFailingStarts(Health& health, const std::set<ring::NodeId>& stopping,
                                   const ReadinessReports& reports, StopCheck* check) {
   std::vector<ring::NodeId> running;
   for (const auto& [id, report] : reports)
     if (report.ok() && stopping.contains(id)) running.push_back(id);
-  for (const auto& [id, verdict] : co_await node.health().next_start.Ask(std::move(running))) {
+  for (const auto& [id, verdict] : co_await health.next_start.Ask(std::move(running))) {
     if (verdict.ok() && !verdict->failure.empty()) check->cannot_start[id] = verdict->failure;
     if (!verdict.ok() && !absl::IsUnimplemented(verdict.status()))
       check->cannot_start[id] = base::StrCat("that is not known: ", verdict.status().message());
@@ -127,17 +128,18 @@ base::Task<void> AddFailingStarts(Node& node, const std::set<ring::NodeId>& stop
 
 }  // namespace
 
-base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeId> stopping,
+base::Task<absl::StatusOr<StopCheck>> CheckStop(Health& health, std::set<ring::NodeId> stopping,
                                                 std::set<ConsistencyLevel> levels) {
-  if (node.life() != Node::Life::kServing)
+  ClusterMember& node = health.context.node;
+  if (node.life() != ClusterMember::Life::kServing)
     co_return absl::FailedPreconditionError(
         "this node is drained, so it may be stopped. About other nodes, ask another one");
   if (node.liveness().has_withdrawn() && stopping != std::set{node.id()})
     co_return absl::UnavailableError(
         "this node has withdrawn, and may not know the present ring: ask another one");
-  const ReadinessReports reports = co_await node.health().readiness.Survey();
+  const ReadinessReports reports = co_await health.readiness.Survey();
   StopCheck check;
-  co_await AddFailingStarts(node, stopping, reports, &check);
+  co_await AddFailingStarts(health, stopping, reports, &check);
   StopScenario scenario{node.cluster()};
   // A node that hears only a minority cannot know who is down.
   const bool hears_majority =

@@ -7,9 +7,12 @@
 #include <vector>
 
 #include "coordinator/consistency.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
 
 namespace tholos::node {
+
+struct Health;
 
 struct StopCheck {
   // Some rows of the keyspace would be unavailable at this level.
@@ -28,7 +31,7 @@ struct StopCheck {
 };
 
 // Asks all nodes. On shard 0. REQUIRES: the levels are valid for writes.
-base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeId> stopping,
+base::Task<absl::StatusOr<StopCheck>> CheckStop(Health& health, std::set<ring::NodeId> stopping,
                                                 std::set<coordinator::ConsistencyLevel> levels);
 
 }  // namespace tholos::node

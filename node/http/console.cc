@@ -66,9 +66,10 @@ absl::StatusOr<std::unique_ptr<Console>> Console::Open(const Config& config,
 
 ConsoleRoute Console::route() { return {std::bind_front(&Console::Handle, this), tls_.get()}; }
 
-void Console::Attach(Node& node, Logins& logins, const ProcessMetrics& metrics) {
+void Console::Attach(const ClusterMember& node, cql::QueryProcessor& queries,
+                     cql::auth::Roles& roles, Logins& logins, const ProcessMetrics& metrics) {
   const absl::MutexLock lock(&mutex_);
-  backend_ = {&node, &logins, &metrics};
+  backend_ = {&node, &queries, &roles, &logins, &metrics};
 }
 
 void Console::Detach() {
@@ -101,7 +102,7 @@ base::Task<void> Console::ReplyWith(base::Task<Page> page, ConsoleRoute::Reply r
 }
 
 base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
-  if (backend.node->life() != Node::Life::kServing)
+  if (backend.node->life() != ClusterMember::Life::kServing)
     co_return ErrorPage(503, absl::UnavailableError("the node is drained"));
   const auto caller =
       co_await backend.logins->Identify({.peer = "http:" + peer.host + ":0",
@@ -114,20 +115,20 @@ base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
   }
   if (!request.post) {
     const absl::Status allowed =
-        backend.node->roles().Check(caller->who, cql::auth::OfDuty(cql::auth::Duty::kMonitor));
+        backend.roles->Check(caller->who, cql::auth::OfDuty(cql::auth::Duty::kMonitor));
     co_return allowed.ok() ? Page{.text = backend.metrics->RenderText(), .type = kMetricsType}
                            : ErrorPage(HttpStatusOf(allowed), allowed);
   }
   absl::StatusOr<ConsoleQuery> query = ParseConsoleQuery(request.body);
   if (!query.ok()) co_return ErrorPage(400, query.status());
-  const base::OwnerScope scope(backend.node->queries().OwnerOf(caller->who));
+  const base::OwnerScope scope(backend.queries->OwnerOf(caller->who));
   const auto slot = statements_.TryAcquire(1);
   if (!slot) co_return TooManyStatements();
   query->options.who = caller->who;
   query->options.client = caller->host;
   query->options.deadline = shard_.clock().Now() + kConsoleQueryTimeout;
   const auto result =
-      co_await backend.node->queries().Execute(std::move(query->text), std::move(query->options));
+      co_await backend.queries->Execute(std::move(query->text), std::move(query->options));
   co_return result.ok() ? ResultPage(*result, query->as_text, caller->who.role)
                         : ErrorPage(HttpStatusOf(result.status()), result.status());
 }

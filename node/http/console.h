@@ -6,8 +6,10 @@
 
 #include "absl/synchronization/mutex.h"
 #include "base/async/semaphore.h"
+#include "cql/auth/roles.h"
+#include "cql/query_processor.h"
+#include "node/cluster_member.h"
 #include "node/http/console_access.h"
-#include "node/node.h"
 
 namespace tholos::node {
 struct Config;
@@ -26,12 +28,15 @@ class Console {
 
   ConsoleRoute route();
   // Statements are served between these two calls. Detach waits for those that are running.
-  void Attach(Node& node, Logins& logins, const ProcessMetrics& metrics);
+  void Attach(const ClusterMember& node, cql::QueryProcessor& queries, cql::auth::Roles& roles,
+              Logins& logins, const ProcessMetrics& metrics);
   void Detach();
 
  private:
   struct Backend {
-    Node* node = nullptr;
+    const ClusterMember* node = nullptr;
+    cql::QueryProcessor* queries = nullptr;
+    cql::auth::Roles* roles = nullptr;
     Logins* logins = nullptr;
     const ProcessMetrics* metrics = nullptr;
   };

@@ -52,9 +52,9 @@ std::optional<Page> Pages::Make(std::string_view path) {
   return std::nullopt;
 }
 
-void Pages::SetNode(const Node* node) {
+void Pages::SetReadiness(const node::Readiness* readiness) {
   base::MutexLock lock(&mutex_);
-  node_ = node;
+  readiness_ = readiness;
 }
 
 void Pages::SetDrivers(const DriverDoor* drivers, std::string why_not) {
@@ -73,7 +73,7 @@ Page Pages::Readiness() {
   if (Page health = Health(); health.status != 200) return health;
   base::MutexLock lock(&mutex_);
   if (drivers_ == nullptr) return {.status = 503, .text = why_not_ + "\n"};
-  if (const std::string reason = node_->health().readiness.verdict().reason; !reason.empty())
+  if (const std::string reason = readiness_->verdict().reason; !reason.empty())
     return {.status = 503, .text = reason + "\n"};
   return {.text = "ok\n"};
 }

@@ -16,6 +16,10 @@
 #include "node/process_stats.h"
 #include "node/pulse.h"
 
+namespace tholos::node {
+class Readiness;
+}
+
 namespace tholos::node::http {
 
 inline constexpr std::string_view kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
@@ -29,8 +33,8 @@ class Pages {
 
   std::optional<Page> Make(std::string_view path);
 
-  // Before SetDrivers. The node is used only while there are `drivers`.
-  void SetNode(const Node* node);
+  // Before SetDrivers. It is used only while there are `drivers`.
+  void SetReadiness(const node::Readiness* readiness);
   // Clients are taken while `drivers` is open; null, with the reason: there is no such door yet, or
   // no more.
   void SetDrivers(const DriverDoor* drivers, std::string why_not = "");
@@ -42,7 +46,7 @@ class Pages {
   ProcessMetrics& metrics_;
   const Pulse& pulse_;
   base::Mutex mutex_;
-  const Node* node_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  const node::Readiness* readiness_ ABSL_GUARDED_BY(mutex_) = nullptr;
   const DriverDoor* drivers_ ABSL_GUARDED_BY(mutex_) = nullptr;
   std::string why_not_ ABSL_GUARDED_BY(mutex_) = "starting";
 };

@@ -6,7 +6,7 @@
 namespace tholos::node::monitor {
 namespace {
 
-using DownNodes = absl::btree_set<ring::NodeId>;
+using DownNodes = std::set<ring::NodeId>;
 
 // The fewest live replicas that some range has in the datacenter, or in all if it is empty.
 size_t FewestAlive(const Examination& exam, const std::vector<ring::RangeReplicas>& ranges,

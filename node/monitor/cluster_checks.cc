@@ -53,7 +53,7 @@ void CheckRingChange(Examination& exam, const cluster::Metadata& metadata,
                      const cluster::NodeSet& down) {
   const auto way_out = cluster::FindWayOut(metadata, down);
   const auto turns = cluster::ExplainTurns(metadata, down);
-  for (const cluster::RingMover::Part& part : exam.node.ring().Parts()) {
+  for (const cluster::RingMover::Part& part : exam.parts.ring.Parts()) {
     if (part.done || part.progress.waits_for.empty() || part.progress.waits_for == "its turn")
       continue;
     std::optional<cluster::Remedy> remedy;

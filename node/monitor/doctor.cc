@@ -50,8 +50,8 @@ void Examination::NotChecked(std::string_view what, const absl::Status& why) {
        {"tholos --request-timeout 60 doctor"}});
 }
 
-absl::btree_set<ring::NodeId> Examination::DownMembers() const {
-  absl::btree_set<ring::NodeId> down;
+std::set<ring::NodeId> Examination::DownMembers() const {
+  std::set<ring::NodeId> down;
   for (const auto& [id, info] : state->nodes())
     if (id != node.id() && !node.liveness().IsAlive(id) &&
         node.metadata().metadata()->members.contains(id))
@@ -60,7 +60,7 @@ absl::btree_set<ring::NodeId> Examination::DownMembers() const {
 }
 
 std::string Examination::Tool(std::string_view arguments) const {
-  return base::StrCat("tholos --host ", ShellWord(local.options().client.ToString()), " ",
+  return base::StrCat("tholos --host ", ShellWord(local.options().advertise_client.ToString()), " ",
                       arguments);
 }
 

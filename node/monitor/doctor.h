@@ -1,10 +1,10 @@
 // The doctor's checks (docs/reference/doctor.md). A check that cannot run is a finding too.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "base/shell_word.h"
 #include "node/monitor/local_reports.h"
 
@@ -15,7 +15,8 @@ struct Examination {
   LocalReports& local;
   HostFacts host;
   base::Deadline deadline;
-  Node& node = local.node();
+  ClusterMember& node = local.node();
+  const Parts& parts = local.parts();
   ring::ClusterState::Ptr state = node.cluster();
   base::Endpoint self = local.deps().transport.self();
   int64_t now_seconds = local.deps().clock.WallSeconds();
@@ -24,7 +25,7 @@ struct Examination {
   void Add(Finding finding);
   void Add(const data::TableSchema& table, Finding finding);
   void NotChecked(std::string_view what, const absl::Status& why);
-  absl::btree_set<ring::NodeId> DownMembers() const;
+  std::set<ring::NodeId> DownMembers() const;
   // The command of the tool, addressed to this node.
   std::string Tool(std::string_view arguments) const;
   // The commands that give this node these settings, each as "key: value".

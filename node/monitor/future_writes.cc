@@ -85,19 +85,18 @@ std::string FutureWrites::Describe() const {
   return complete || rows.empty() ? text : text + "; and maybe more";
 }
 
-base::Task<absl::StatusOr<FutureWrites>> FindFutureWrites(Node& node, const NodeOptions& options,
-                                                          const base::Clock& clock,
-                                                          const data::TableSchema& table,
-                                                          base::Deadline until) {
+base::Task<absl::StatusOr<FutureWrites>> FindFutureWrites(
+    const ClusterMember& node, storage::Engine& engine, const NodeOptions& options,
+    const base::Clock& clock, const data::TableSchema& table, base::Deadline until) {
   // Where the bound is switched off, timestamps need not be times.
-  if (options.timestamp_ahead_max == absl::InfiniteDuration()) co_return FutureWrites();
+  if (options.coordinator.timestamp_ahead_max == absl::InfiniteDuration()) co_return FutureWrites();
   const int64_t now_micros = clock.WallMicros() - node.skew().ErrorMicros();
-  const data::Timestamp bound = now_micros + absl::ToInt64Microseconds(options.timestamp_ahead_max);
-  THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats stats,
-                             co_await node.engine().Stats(table.id));
+  const data::Timestamp bound =
+      now_micros + absl::ToInt64Microseconds(options.coordinator.timestamp_ahead_max);
+  THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats stats, co_await engine.Stats(table.id));
   FutureWrites found{.newest = stats.newest};
   if (stats.newest <= bound) co_return found;
-  data::Pages pages(node.engine(), {.table = table.id, .now_seconds = now_micros / 1'000'000},
+  data::Pages pages(engine, {.table = table.id, .now_seconds = now_micros / 1'000'000},
                     base::Deadline::Infinite());
   while (pages.more() && found.complete) {
     THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult page, co_await pages.Next());

@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
+#include "storage/engine.h"
 
 namespace tholos::node::monitor {
 
@@ -27,9 +29,8 @@ struct FutureWrites {
 };
 
 // It reads this node's data only if their statistics show such a time, and begins no page after `until`.
-base::Task<absl::StatusOr<FutureWrites>> FindFutureWrites(Node& node, const NodeOptions& options,
-                                                          const base::Clock& clock,
-                                                          const data::TableSchema& table,
-                                                          base::Deadline until);
+base::Task<absl::StatusOr<FutureWrites>> FindFutureWrites(
+    const ClusterMember& node, storage::Engine& engine, const NodeOptions& options,
+    const base::Clock& clock, const data::TableSchema& table, base::Deadline until);
 
 }  // namespace tholos::node::monitor

@@ -66,7 +66,7 @@ void AddToSeries(HistorySample sample, int64_t step, int64_t kept,
   series->push_back(std::move(sample));
 }
 
-Inventory WithStoredSettings(Inventory temporary, Node& node) {
+Inventory WithStoredSettings(Inventory temporary, ClusterMember& node) {
   for (const auto& [name, setting] : node.metadata().metadata()->settings)
     if (setting.value.has_value()) temporary.try_emplace(name, *setting.value + " for the cluster");
   return temporary;
@@ -110,8 +110,7 @@ base::Task<absl::Status> History::Add(HistorySample sample) {
   const auto& [reads, writes, errors] = sample.requests;
   has_news_ |= reads.count() + writes.count() + errors > 0;
   NoteChanges(sample.end_seconds);
-  if (deps_.clock.Now() - saved_at_ >= absl::Minutes(has_news_ ? 1 : 5) &&
-      !node_.disk().space().full)
+  if (deps_.clock.Now() - saved_at_ >= absl::Minutes(has_news_ ? 1 : 5) && !disk_.space().full)
     co_await Save(true);
   co_return saved_;
 }

@@ -6,8 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "node/cluster_member.h"
 #include "node/monitor/report.h"
-#include "node/node.h"
+#include "node/node_deps.h"
+#include "storage/engine.h"
 
 namespace tholos::node::monitor {
 
@@ -25,8 +27,9 @@ class History {
     }
   };
 
-  History(Node& node, const NodeOptions& options, const NodeDeps& deps)
-      : node_(node), options_(options), deps_(deps) {}
+  History(ClusterMember& node, const NodeOptions& options, const NodeDeps& deps,
+          storage::DiskBudget& disk)
+      : node_(node), options_(options), deps_(deps), disk_(disk) {}
 
   base::Task<void> Start();
   // Also records what has changed since the previous sample. Returns the outcome of the last save.
@@ -42,9 +45,10 @@ class History {
   void NoteChanges(int64_t seconds);
   base::Task<void> Save(bool running);
 
-  Node& node_;
+  ClusterMember& node_;
   const NodeOptions& options_;
   const NodeDeps& deps_;
+  storage::DiskBudget& disk_;
   Contents contents_;
   bool follows_crash_ = false;
   bool has_news_ = false;

@@ -20,7 +20,7 @@ constexpr char kNoKey[] = "none";
 }  // namespace
 
 base::Task<void> CheckNextStart(Examination* exam) {
-  const StartVerdict verdict = co_await exam->node.health().next_start.Fresh();
+  const StartVerdict verdict = co_await exam->parts.health.next_start.Fresh();
   if (!verdict.failure.empty())
     exam->Add({Finding::kCritical,
                "next_start_fails",
@@ -40,7 +40,7 @@ base::Task<void> CheckNextStart(Examination* exam) {
 }
 
 void ReportMasterKey(Examination* exam) {
-  for (const auto& [key, backups] : exam->node.encryption().backups_without_key())
+  for (const auto& [key, backups] : exam->parts.encryption.backups_without_key())
     exam->Add({Finding::kWarning,
                "backup_key_missing",
                encryption::ShowKeyId(key),

@@ -66,12 +66,13 @@ std::string ShownKey(const data::TableSchema& table, const cql::PartitionName& n
   return condition.empty() ? base::StrCat("token ", name.token) : condition;
 }
 
-LocalReports::LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                           const LoggedProblems& logged)
-    : node_(node), options_(options), deps_(deps), logged_(logged) {
+LocalReports::LocalReports(ClusterMember& node, const NodeOptions& options, const NodeDeps& deps,
+                           Parts parts)
+    : node_(node), options_(options), deps_(deps), parts_(std::move(parts)) {
   for (int i = 0; options.statement_statistics && i < deps.executor.shard_count(); ++i)
     shards_.push_back(std::make_unique<cql::ShardStatistics>(
-        deps.clock, deps.random.Stream(base::StrCat("statistics-", i)), options.slow_request));
+        deps.clock, deps.random.Stream(base::StrCat("statistics-", i)),
+        options.coordinator.slow_request));
 }
 
 std::vector<cql::ShardStatistics*> LocalReports::statistics() const {
@@ -103,7 +104,7 @@ base::Task<void> LocalReports::SampleMetrics(base::MetricSums& latest) {
 
 std::vector<Failures> LocalReports::RecentFailures() const {
   const ring::ClusterState::Ptr state = node_.cluster();
-  std::vector<Failures> all = node_.failures().Read();
+  std::vector<Failures> all = parts_.failures.Read();
   if (const ring::NodeInfo* self = state->Find(node_.id())) {
     for (Failures& failures : all) failures.datacenter = self->datacenter;
   }
@@ -123,12 +124,12 @@ base::Task<absl::Status> LocalReports::RecordHistory(cql::RequestTotals& before,
   cql::RequestTotals totals;
   for (int i = 0; i < std::ssize(shards_); ++i)
     totals.Merge(co_await base::RunOn(deps_.executor.shard(i), TotalsOfShard(shards_[i].get())));
-  totals.errors = node_.failures().total();
+  totals.errors = parts_.failures.total();
   HistorySample sample{
       .end_seconds = sample_end_seconds_,
       .requests = {totals.reads.Since(before.reads), totals.writes.Since(before.writes),
                    totals.errors - before.errors},
-      .load_bytes = node_.engine().LiveBytes()};
+      .load_bytes = parts_.engine.LiveBytes()};
   before = std::move(totals);
   absl::Status saved = co_await history_.Add(std::move(sample));
   job.RunAgainIn(UntilNextSample());
@@ -153,7 +154,7 @@ base::Task<absl::StatusOr<Report>> LocalReports::WrittenTables() {
   Report report;
   for (const auto& table : state->schema().tables()) {
     if (!IsUserTable(table.get())) continue;
-    const auto stats = co_await node_.engine().Stats(table->id);
+    const auto stats = co_await parts_.engine.Stats(table->id);
     if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
     if (!stats.ok()) co_return stats.status();
     if (stats->has_writes) report.written.push_back({table->id, stats->has_flushed_writes});
@@ -171,14 +172,14 @@ base::Task<absl::StatusOr<Report>> LocalReports::Tables() {
   for (const auto& table : state->schema().tables()) {
     const auto owner = data::BaseTableOf(state->schema(), table->id);
     if (!IsUserTable(owner.get())) continue;
-    const auto stats = co_await node_.engine().Stats(table->id);
+    const auto stats = co_await parts_.engine.Stats(table->id);
     if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
     if (!stats.ok()) co_return stats.status();
     add({owner->id, stats->sstable_bytes + stats->dropped_bytes, stats->memtable_bytes,
          stats->sstables, stats->pending_compactions, stats->partition_bytes.max(),
          stats->tombstones});
   }
-  for (const repair::TableStatus& status : co_await node_.repair().Status()) {
+  for (const repair::TableStatus& status : co_await parts_.repair.Status()) {
     const auto table = state->schema().FindTable(status.keyspace, status.table);
     if (table == nullptr || !status.replicated) continue;
     const auto owner = data::BaseTableOf(state->schema(), table->id);
@@ -200,8 +201,7 @@ base::Task<absl::StatusOr<Report>> LocalReports::LargePartitions(base::Deadline 
   Report report;
   for (const auto& table : state->schema().tables()) {
     if (!IsUserTable(data::BaseTableOf(state->schema(), table->id).get())) continue;
-    const auto sizes =
-        co_await storage::UpkeepOf(node_.engine()).LargePartitions(table->id, deadline);
+    const auto sizes = co_await parts_.engine.upkeep().LargePartitions(table->id, deadline);
     if (absl::IsNotFound(sizes.status())) continue;  // It was dropped meanwhile.
     if (!sizes.ok()) co_return sizes.status();
     Report of_table;

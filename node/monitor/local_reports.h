@@ -7,20 +7,21 @@
 #include "base/job_runner.h"
 #include "base/metric_sums.h"
 #include "cql/statistics/shard_statistics.h"
+#include "node/cluster_member.h"
 #include "node/monitor/failure_log.h"
 #include "node/monitor/history.h"
 #include "node/monitor/host_facts.h"
 #include "node/monitor/logged_problems.h"
+#include "node/monitor/parts.h"
 #include "node/monitor/report.h"
-#include "node/node.h"
+#include "node/node_deps.h"
 
 namespace tholos::node::monitor {
 
 // On shard 0. The constructor's arguments outlive it.
 class LocalReports {
  public:
-  LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps,
-               const LoggedProblems& logged);
+  LocalReports(ClusterMember& node, const NodeOptions& options, const NodeDeps& deps, Parts parts);
 
   // Empty if statement statistics are switched off.
   std::vector<cql::ShardStatistics*> statistics() const;
@@ -31,12 +32,13 @@ class LocalReports {
   const base::MetricSums& earlier_metrics() const { return earlier_metrics_; }
   std::vector<Failures> RecentFailures() const;
   History& history() { return history_; }
-  const LoggedProblems& logged() const { return logged_; }
+  const LoggedProblems& logged() const { return parts_.logged; }
   // REQUIRES: `view` is not kFindings.
   base::Task<absl::StatusOr<Report>> Make(View view, base::Deadline deadline);
   base::Task<HostFacts> Host() const;
 
-  Node& node() const { return node_; }
+  ClusterMember& node() const { return node_; }
+  const Parts& parts() const { return parts_; }
   const NodeOptions& options() const { return options_; }
   const NodeDeps& deps() const { return deps_; }
 
@@ -49,12 +51,12 @@ class LocalReports {
   base::Task<absl::StatusOr<Report>> WrittenTables();
   base::Task<absl::StatusOr<Report>> LargePartitions(base::Deadline deadline);
 
-  Node& node_;
+  ClusterMember& node_;
   const NodeOptions& options_;
   const NodeDeps& deps_;
   std::vector<std::unique_ptr<cql::ShardStatistics>> shards_;
-  const LoggedProblems& logged_;
-  History history_{node_, options_, deps_};
+  const Parts parts_;
+  History history_{node_, options_, deps_, parts_.disk};
   base::MetricSums earlier_metrics_{""};
   int64_t sample_end_seconds_ = 0;
 };

@@ -64,9 +64,9 @@ struct Monitor::Survey {
   std::map<base::Endpoint, absl::Status> missing;
 };
 
-Monitor::Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                 const LoggedProblems& logged)
-    : local_(node, options, deps, logged), control_(node, deps, options.faults) {
+Monitor::Monitor(ClusterMember& node, const NodeOptions& options, const NodeDeps& deps, Parts parts)
+    : local_(node, options, deps, std::move(parts)),
+      control_(node, deps, options.faults, local_.parts().roles) {
   deps.transport.Handle(rpc::kReportVerb, std::bind_front(&Monitor::Respond, this));
 }
 
@@ -241,7 +241,8 @@ base::Task<absl::StatusOr<cql::ClusterViewRows>> Monitor::Read(std::string name,
   co_await base::WhenAll(std::move(askers));
   if (view == View::kFindings) co_await AddClusterFindings(&survey, deadline);
 
-  cql::ClusterViewRows rows = RowsOfReport(view, survey.report, local_.node(), clock.WallSeconds());
+  cql::ClusterViewRows rows =
+      RowsOfReport(view, survey.report, local_.node(), local_.parts().ring, clock.WallSeconds());
   for (const auto& [node, why] : survey.missing) {
     if (rows.warnings.size() == kMissingNodesNamed) {
       rows.warnings.push_back(base::StrCat(

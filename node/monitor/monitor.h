@@ -16,8 +16,7 @@ namespace tholos::node::monitor {
 class Monitor {
  public:
   // Before the transport starts.
-  Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps,
-          const LoggedProblems& logged);
+  Monitor(ClusterMember& node, const NodeOptions& options, const NodeDeps& deps, Parts parts);
   // When all other parts of the node have started.
   base::Task<void> Start();
   // After the transport has stopped.

@@ -40,7 +40,7 @@ void CheckPeersAreUp(Examination& exam) {
 }
 
 void CheckFormatHold(Examination& exam) {
-  if (!exam.node.health().hold.holds_back()) return;
+  if (!exam.parts.health.hold.holds_back()) return;
   exam.Add({Finding::kNotice,
             "upgrade_held",
             exam.node.cluster_name(),
@@ -74,7 +74,7 @@ void CheckWallClock(Examination& exam) {
 
 // A low percentage alone is no danger while the data could still double.
 void CheckSideDisks(Examination& exam) {
-  for (const storage::SideDisk& disk : exam.node.disk().side_disks()) {
+  for (const storage::SideDisk& disk : exam.parts.disk.side_disks()) {
     if (disk.Admits(storage::DiskUse::kHint, 0)) continue;
     exam.Add(
         {disk.IsFull() ? Finding::kCritical : Finding::kWarning,
@@ -89,24 +89,24 @@ void CheckSideDisks(Examination& exam) {
 
 base::Task<void> CheckDiskSpace(Examination* exam) {
   const uint64_t size = exam->host.disk_bytes;
-  const storage::DiskSpace space = exam->node.disk().space();
+  const storage::DiskSpace space = exam->parts.disk.space();
   if (space.log_full) co_return;  // CheckSideDisks names that disk.
   const uint64_t free = space.LastingRoom() + space.reclaimable;
   if (size == 0 && exam->local.options().host_facts)
     exam->NotChecked("disk space", absl::UnavailableError("the file system reports no size"));
-  const bool has_room = free > std::max(exam->node.engine().LiveBytes(), uint64_t{10} << 30);
+  const bool has_room = free > std::max(exam->parts.engine.LiveBytes(), uint64_t{10} << 30);
   if (free >= size / 10 && !space.full) co_return;
   Finding finding{free < size / 40 || space.full || exam->host.disk_free_bytes < size / 100
                       ? Finding::kCritical
                       : Finding::kWarning,
                   "disk_space", "",
-                  space.full ? backup::MessageOf(exam->node.disk().Refusal(storage::DiskUse::kData))
+                  space.full ? backup::MessageOf(exam->parts.disk.Refusal(storage::DiskUse::kData))
                              : base::StrCat(backup::ShowBytes(free), " of ",
                                             backup::ShowBytes(size), " are left for new data"),
                   "A node with a full disk refuses new data. Free some space, or add nodes "
                   "(docs/runbooks/disk-full.md)."};
   if (has_room) finding.severity = Finding::kNotice;
-  const auto snapshots = co_await exam->node.engine().ListSnapshots();
+  const auto snapshots = co_await exam->parts.engine.ListSnapshots();
   if (!snapshots.ok()) exam->NotChecked("snapshots", snapshots.status());
   for (const auto& [id, snapshot] : snapshots.value_or(std::vector<storage::SnapshotInfo>())) {
     const auto table = exam->state->schema().FindTable(id);
@@ -167,7 +167,7 @@ base::Task<void> CheckAccess(Examination* exam) {
         .commands.pop_back();  // The nodes cannot reach each other until all have TLS.
   }
   if (!exam->host.asks_for_passwords) co_return;
-  const absl::Status admitted = co_await exam->node.roles().AdmitAnonymous(exam->deadline);
+  const absl::Status admitted = co_await exam->parts.roles().AdmitAnonymous(exam->deadline);
   if (admitted.ok()) {
     exam->Add(
         {Finding::kWarning,
@@ -185,7 +185,7 @@ void CheckLogShipping(Examination& exam) {
   if (exam.local.options().backup.stores == nullptr) return;
   // The window begins with the first backup, whose absence is a finding of its own.
   if (backup::Schedule::Of(*exam.node.metadata().metadata()).last_id.empty()) return;
-  const backup::Service& backups = exam.node.backup();
+  const backup::Service& backups = *exam.parts.backup;
   for (const std::string& error : {backups.window_error(), backups.log_shipping_error()}) {
     if (error.empty()) continue;
     exam.Add({Finding::kWarning,

@@ -84,7 +84,7 @@ base::Task<void> CheckRing(Examination* exam) {
          "The other nodes are streaming its data. To keep the node, cancel that and start it.",
          {Destructive("tholos cancel", "ONLY if the node will return")}});
   }
-  for (const auto& removal : co_await exam->node.ring().UnattendedRemovals()) {
+  for (const auto& removal : co_await exam->parts.ring.UnattendedRemovals()) {
     if (!exam->node.liveness().IsAlive(removal.node))
       ReportRemoval(*exam, metadata->members.at(removal.node).node, removal);
   }

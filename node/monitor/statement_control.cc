@@ -77,8 +77,10 @@ struct StatementControl::Response {
   }
 };
 
-StatementControl::StatementControl(Node& node, const NodeDeps& deps, const base::SeededBugs& faults)
-    : node_(node), deps_(deps), faults_(faults) {
+StatementControl::StatementControl(ClusterMember& node, const NodeDeps& deps,
+                                   const base::SeededBugs& faults,
+                                   std::function<cql::auth::Roles&()> roles)
+    : node_(node), deps_(deps), faults_(faults), roles_(std::move(roles)) {
   base::RandomStream random = deps.random.Stream("statement-ids");
   for (int i = 0; i < deps.executor.shard_count(); ++i)
     shards_.emplace_back(new Shard{
@@ -256,7 +258,7 @@ base::Task<void> StatementControl::CancelAbandoned(Shard* shard) {
   co_await EndCancelled(shard);
   for (const auto& login : logins) {
     const absl::Status valid =
-        node_.roles().Check({.role = login.first, .login_granted = login.second}, {});
+        roles_().Check({.role = login.first, .login_granted = login.second}, {});
     if (!absl::IsPermissionDenied(valid)) continue;
     for (cql::RunningStatement* each = shard->running.oldest(); each != nullptr;
          each = each->next())

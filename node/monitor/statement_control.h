@@ -11,9 +11,11 @@
 
 #include "base/async/scope.h"
 #include "base/job_runner.h"
+#include "cql/auth/roles.h"
 #include "cql/node_views.h"
 #include "cql/running_statements.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
 
 namespace tholos::node::monitor {
 
@@ -21,7 +23,8 @@ namespace tholos::node::monitor {
 class StatementControl {
  public:
   // Before the transport starts.
-  StatementControl(Node& node, const NodeDeps& deps, const base::SeededBugs& faults);
+  StatementControl(ClusterMember& node, const NodeDeps& deps, const base::SeededBugs& faults,
+                   std::function<cql::auth::Roles&()> roles);
   ~StatementControl();
   base::Task<void> Start();
   base::Task<void> Stop();
@@ -48,9 +51,10 @@ class StatementControl {
   base::Task<void> CancelAbandoned(Shard* shard);
   base::Task<void> EndCancelled(Shard* shard);
 
-  Node& node_;
+  ClusterMember& node_;
   const NodeDeps& deps_;
   const base::SeededBugs& faults_;
+  const std::function<cql::auth::Roles&()> roles_;
   std::vector<std::unique_ptr<Shard>> shards_;
 };
 

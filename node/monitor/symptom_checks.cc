@@ -134,7 +134,7 @@ void CheckSpeed(Examination& exam, const base::MetricSums& metrics, uint64_t req
               "slow_requests",
               "",
               base::StrCat(slow, " requests took more than ",
-                           absl::FormatDuration(exam.local.options().slow_request),
+                           absl::FormatDuration(exam.local.options().coordinator.slow_request),
                            " within the last minute"),
               "Find the statements, and check the disks and processors of their replicas.",
               {"tholos statements --by p99th_ms"}});
@@ -195,18 +195,18 @@ void CheckSwitches(Examination* exam) {
     const bool is_stored = stored.contains(name) && stored.at(name).value == "false";
     return exam->Tool(base::StrCat("settings set ", name, "=true", is_stored ? " --cluster" : ""));
   };
-  if (!options.hinted_handoff)
+  if (!options.coordinator.hints.stores)
     add("hinted handoff", "only repair brings a node the writes that it has missed",
         {switch_on("hinted_handoff")});
-  if (!options.hints_delivery)
+  if (!options.coordinator.hints.delivers)
     add("delivery of hints", "hints pile up until they expire", {switch_on("hints_delivery")});
   if (exam->host.native_port_closed)
     add("native protocol port", "drivers cannot connect", {exam->Tool("nodetool enablebinary")});
-  if (exam->node.repair().paused())
+  if (exam->parts.repair.paused())
     add("repair", "it is paused, so tombstones are not purged", {"tholos repair resume"});
   if (options.repair.interval == absl::InfiniteDuration())
     add("scheduled repair", "repair_interval is 0", exam->Configure({"repair_interval: 24h"}));
-  if (const double share = exam->node.trace_probability(); share > 0)
+  if (const double share = exam->parts.trace_probability; share > 0)
     exam->Add({Finding::kNotice,
                "tracing",
                "",

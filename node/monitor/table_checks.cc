@@ -31,7 +31,7 @@ void CheckRepairOf(Examination& exam, const repair::TableStatus& status) {
   const std::string name = status.keyspace + "." + status.table;
   const std::string why = status.problem.empty() ? "" : ": " + status.problem;
   std::vector<std::string> commands;
-  if (exam.node.repair().paused()) commands.emplace_back("tholos repair resume");
+  if (exam.parts.repair.paused()) commands.emplace_back("tholos repair resume");
   commands.push_back("tholos repair " + ShellWord(status.keyspace));
   if (status.rows_lost)
     exam.Add({Finding::kCritical,
@@ -120,7 +120,7 @@ void CheckSizeOf(Examination& exam, const LargePartition& partition) {
 
 void CheckRateOf(Examination& exam, const cql::HotPartition& partition) {
   const auto table = exam.state->schema().FindTable(partition.name.table);
-  const coordinator::PartitionRateLimits& limits = exam.local.options().partition_rates;
+  const coordinator::PartitionRateLimits& limits = exam.local.options().coordinator.partition_rates;
   for (const auto& [kind, counts, limit] :
        {std::tuple("reads", &partition.reads, limits.reads_per_second.get()),
         std::tuple("writes", &partition.writes, limits.writes_per_second.get())}) {
@@ -215,8 +215,9 @@ void CheckAutoCompactionOf(Examination& exam, const data::TableSchema& table,
 
 base::Task<void> CheckTimestampsOf(Examination* exam, const data::TableSchema& table,
                                    base::Deadline until) {
-  const auto future = co_await FindFutureWrites(exam->node, exam->local.options(),
-                                                exam->local.deps().clock, table, until);
+  const auto future =
+      co_await FindFutureWrites(exam->node, exam->parts.engine, exam->local.options(),
+                                exam->local.deps().clock, table, until);
   if (!future.ok() && !absl::IsNotFound(future.status()))
     exam->NotChecked("timestamps", future.status());
   if (!future.ok() || !future->found()) co_return;
@@ -250,7 +251,7 @@ void CheckViewBuilds(Examination& exam) {
 }
 
 void CheckPaxosVotes(Examination& exam) {
-  const replica::RepairState& repair = exam.node.repair().state();
+  const replica::RepairState& repair = exam.parts.repair.state();
   if (!repair.awaits_peers()) return;
   for (const auto& table : exam.state->schema().tables()) {
     if (table->name != replica::kDecisionsTable) continue;
@@ -281,9 +282,9 @@ base::Task<Report> ReportToCheck(Examination* exam, View view, const char* what)
 }  // namespace
 
 base::Task<void> CheckTables(Examination* exam) {
-  for (const repair::TableStatus& status : co_await exam->node.repair().Status())
+  for (const repair::TableStatus& status : co_await exam->parts.repair.Status())
     CheckRepairOf(*exam, status);
-  for (const data::TableId& id : co_await storage::UpkeepOf(exam->node.engine()).SuspectTables()) {
+  for (const data::TableId& id : co_await exam->parts.engine.upkeep().SuspectTables()) {
     const auto table = data::ShownTableOf(exam->state->schema(), id);
     if (table == nullptr) continue;
     exam->Add(
@@ -308,7 +309,7 @@ base::Task<void> CheckTables(Examination* exam) {
   for (const auto& table : exam->state->schema().tables()) {
     const auto shown = data::ShownTableOf(exam->state->schema(), table->id);
     if (!IsUserTable(shown.get())) continue;
-    const auto stats = co_await exam->node.engine().Stats(table->id);
+    const auto stats = co_await exam->parts.engine.Stats(table->id);
     if (stats.ok()) {
       // The tombstones of a view have no grace period, and reads have them purged.
       if (shown == table) CheckTombstonesOf(*exam, *table, *stats);

@@ -181,9 +181,10 @@ Cells CellsOf(const PeerView& peer, const ring::ClusterState& state) {
   return row;
 }
 
-std::vector<Cells> RowsOfNodes(const Report& report, Node& node) {
+std::vector<Cells> RowsOfNodes(const Report& report, ClusterMember& node,
+                               cluster::RingMover& ring) {
   const cluster::Metadata::Ptr metadata = node.metadata().metadata();
-  const std::vector<cluster::RingMover::Part> parts = node.ring().Parts();
+  const std::vector<cluster::RingMover::Part> parts = ring.Parts();
   std::vector<Cells> rows;
   for (const PeerView& peer : node.Peers()) {
     Cells& row = rows.emplace_back(CellsOf(peer, *node.cluster()));
@@ -209,9 +210,9 @@ std::vector<Cells> RowsOfNodes(const Report& report, Node& node) {
 
 }  // namespace
 
-cql::ClusterViewRows RowsOfReport(View view, const Report& report, Node& node,
-                                  int64_t now_seconds) {
-  if (view == View::kNodes) return {.rows = RowsOfNodes(report, node)};
+cql::ClusterViewRows RowsOfReport(View view, const Report& report, ClusterMember& node,
+                                  cluster::RingMover& ring, int64_t now_seconds) {
+  if (view == View::kNodes) return {.rows = RowsOfNodes(report, node, ring)};
   const ring::ClusterState::Ptr state = node.cluster();
   std::vector<Cells> rows;
   const auto add_of_table = [&](const base::Uuid& id, const cql::PartitionName* partition,

@@ -2,12 +2,15 @@
 #pragma once
 
 #include "cql/node_views.h"
+#include "node/cluster_member.h"
+#include "node/monitor/parts.h"
 #include "node/monitor/report.h"
-#include "node/node.h"
+#include "node/node_deps.h"
 
 namespace tholos::node::monitor {
 
 // On shard 0.
-cql::ClusterViewRows RowsOfReport(View view, const Report& report, Node& node, int64_t now_seconds);
+cql::ClusterViewRows RowsOfReport(View view, const Report& report, ClusterMember& node,
+                                  cluster::RingMover& ring, int64_t now_seconds);
 
 }  // namespace tholos::node::monitor

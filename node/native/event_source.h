@@ -3,16 +3,16 @@
 #pragma once
 
 #include "base/job_runner.h"
+#include "node/cluster_member.h"
 #include "node/native/changes.h"
 #include "node/native/server.h"
-#include "node/node.h"
 
 namespace tholos::node::native {
 
 // Confined to shard 0. All outlive it.
 class EventSource {
  public:
-  EventSource(const Node& node, Server& server, base::Metrics& metrics, base::Log& log)
+  EventSource(const ClusterMember& node, Server& server, base::Metrics& metrics, base::Log& log)
       : node_(node), server_(server), jobs_(metrics, log) {}
 
   void Start();
@@ -23,7 +23,7 @@ class EventSource {
   void Look();
   ClusterView View() const;
 
-  const Node& node_;
+  const ClusterMember& node_;
   Server& server_;
   ClusterView last_;
   base::JobRunner jobs_;

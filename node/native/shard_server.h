@@ -157,7 +157,7 @@ class ShardServer {
 
   const ServerOptions& options_;
   const ServerDeps& deps_;
-  cql::PointWrites* const point_writes_ = dynamic_cast<cql::PointWrites*>(&deps_.queries);
+  cql::PointWrites* const point_writes_ = deps_.queries.point_writes();
   const rpc::TlsContext* const tls_;
   NodeShared& shared_;
   ShardMetrics metrics_;

@@ -141,7 +141,7 @@ class Walk {
 
   Task<absl::Status> ReadExpiries() {
     constexpr int64_t kHourMicros = 3'600'000'000;  // Nodes differ by moments, and should agree.
-    backup::Snapshots& snapshots = context_.node.backup().snapshots();
+    backup::Snapshots& snapshots = context_.backup->snapshots();
     std::vector<backup::LocalSnapshot> unreadable;
     THOLOS_CO_ASSIGN_OR_RETURN(const auto all, co_await snapshots.List(&unreadable));
     for (const backup::LocalSnapshot& snapshot : all)

@@ -83,7 +83,7 @@ void Purger::Start() {
 }
 
 absl::Status Purger::CheckCluster(const PurgeRequest& request) const {
-  const Node& node = context_.node;
+  const ClusterMember& node = context_.node;
   const ring::ClusterState::Ptr state = node.cluster();
   if (request.names.empty()) return base::InvalidRequest("name a keyspace or a table");
   for (const std::string& name : request.names)
@@ -285,8 +285,7 @@ base::Task<absl::Status> Purger::SweepPaxosState() {
   absl::Status status;
   for (const auto& table : state->schema().tables()) {
     if (table->name == replica::kDecisionsTable && !context_.jobs.stopping())
-      status.Update(
-          (co_await context_.node.coordinator().SweepPaxosState(table->id, sweep)).status());
+      status.Update((co_await context_.coordinator.SweepPaxosState(table->id, sweep)).status());
   }
   co_return status;
 }

@@ -35,8 +35,8 @@ Task<absl::Status> AddOfTable(const PurgeContext& context, const data::TableSche
         ttl == 0 ? "until it is full" : "for up to " + SpanText(int64_t{ttl} * 5 / 4), "."));
   THOLOS_CO_ASSIGN_OR_RETURN(
       const monitor::FutureWrites future,
-      co_await monitor::FindFutureWrites(context.node, context.options, context.deps.clock, table,
-                                         base::Deadline::Infinite()));
+      co_await monitor::FindFutureWrites(context.node, context.engine, context.options,
+                                         context.deps.clock, table, base::Deadline::Infinite()));
   if (future.found())
     out->push_back(base::StrCat(
         name, " has ", future.Describe(),
@@ -69,7 +69,7 @@ Task<absl::StatusOr<Sentences>> FindRemains(const PurgeContext& context, const P
   THOLOS_CO_ASSIGN_OR_RETURN(const Sentences leftovers, co_await FindLeftovers(context, scope));
   remains.insert(remains.end(), leftovers.begin(), leftovers.end());
   THOLOS_CO_ASSIGN_OR_RETURN(const auto traces,
-                             co_await context.node.engine().Stats(coordinator::SessionsTable().id));
+                             co_await context.engine.Stats(coordinator::SessionsTable().id));
   if (traces.partitions > 0)
     remains.emplace_back(
         "Traces keep statements and their values for 1d. A purge after that removes them.");

@@ -9,7 +9,6 @@
 #include "base/status_macros.h"
 #include "cluster/ring_mover.h"
 #include "coordinator/coordinator_impl.h"
-#include "coordinator/hints/hint_metrics.h"
 #include "coordinator/system_schema.h"
 #include "data/pages.h"
 #include "node/node_options.h"
@@ -48,9 +47,8 @@ class StepRunner {
     THOLOS_CO_RETURN_IF_ERROR(
         co_await Await("the replay of logged batches",
                        std::bind_front(&StepRunner::AreReplayed, this, batches.second)));
-    const base::Gauge& hint_bytes = coordinator::HintMetrics(context_.deps.metrics).bytes;
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await Await("the delivery of hints", [&] { return Ready(hint_bytes.value() == 0); }));
+    THOLOS_CO_RETURN_IF_ERROR(co_await Await(
+        "the delivery of hints", [&] { return Ready(context_.coordinator.HintBytes() == 0); }));
     co_return (co_await SweepPaxos(/*finishes_open=*/false)).status();
   }
 
@@ -66,12 +64,12 @@ class StepRunner {
     for (const auto& table : scope_.tables) {
       const repair::JobRequest request{.table = table->id,
                                        .tokens = {part},
-                                       .mode = {.bytes_per_second = node_.repair().manual_rate()}};
+                                       .mode = {.bytes_per_second = context_.repair.manual_rate()}};
       absl::StatusOr<repair::JobProgress> job = repair::JobProgress();
       do {
         progress_.doing = base::StrCat("repairs ", table->QualifiedName(), ": ",
                                        static_cast<int>(100 * job->share_done), " %");
-        job = co_await node_.repair().jobs().Poll(request, job->job);
+        job = co_await context_.repair.jobs().Poll(request, job->job);
         if (context_.jobs.stopping()) co_return Stopping();
       } while (job.ok() && job->job != 0);
       THOLOS_CO_RETURN_IF_ERROR(About(*table, job.status()));
@@ -98,11 +96,10 @@ class StepRunner {
     if (!scope_.views.empty())
       THOLOS_CO_RETURN_IF_ERROR(co_await Outwait("reads of views in flight", ClockTime()));
     THOLOS_CO_RETURN_IF_ERROR(co_await Await("the cleanup after a ring change", [this] {
-      return Ready(node_.ring().HasDroppedUnowned());
+      return Ready(context_.ring.HasDroppedUnowned());
     }));
     progress_.doing = "replaces the commit log";
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await storage::UpkeepOf(node_.engine()).RenewLogs(/*discard=*/true));
+    THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine.upkeep().RenewLogs(/*discard=*/true));
     for (const auto& table : scope_.tables) THOLOS_CO_RETURN_IF_ERROR(co_await Rewrite(*table));
     for (const data::ViewPtr& view : scope_.views)
       THOLOS_CO_RETURN_IF_ERROR(co_await RewriteEntries(*view, began_seconds));
@@ -159,7 +156,7 @@ class StepRunner {
   // The oldest and the newest of the batches that this node keeps.
   Task<absl::StatusOr<Span>> TimestampsOfBatches() {
     Span span(std::numeric_limits<data::Timestamp>::max(), data::kNoTimestamp);
-    for (data::Pages pages(node_.engine(), {.table = coordinator::BatchesTable().id},
+    for (data::Pages pages(context_.engine, {.table = coordinator::BatchesTable().id},
                            base::Deadline::Infinite());
          pages.more();) {
       THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult page, co_await pages.Next());
@@ -185,7 +182,7 @@ class StepRunner {
     uint64_t open = 0;
     for (const auto& table : scope_.paxos_tables) {
       THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t left,
-                                 co_await node_.coordinator().SweepPaxosState(table->id, sweep));
+                                 co_await context_.coordinator.SweepPaxosState(table->id, sweep));
       open += left;
     }
     co_return open;
@@ -200,7 +197,7 @@ class StepRunner {
       THOLOS_CO_RETURN_IF_ERROR(About(*view.entries, kept.status()));
       if (!kept.value_or(false)) co_return absl::OkStatus();
       THOLOS_CO_RETURN_IF_ERROR(
-          About(*view.entries, co_await node_.engine().Flush(view.entries->id)));
+          About(*view.entries, co_await context_.engine.Flush(view.entries->id)));
     }
     progress_.remains.push_back(
         base::StrCat("Tombstones of the view ", view.shown->QualifiedName(),
@@ -211,14 +208,14 @@ class StepRunner {
   // Only those count that are all that is left of their entry.
   Task<absl::StatusOr<bool>> HasTombstones(data::TableId entries, int64_t deleted_by_seconds) {
     THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats stats,
-                               co_await node_.engine().Stats(entries));
+                               co_await context_.engine.Stats(entries));
     const auto is_old = [&](const data::Cell& cell) {
       return cell.tombstone && cell.local_seconds <= deleted_by_seconds;
     };
     const auto is_dead = [&](const data::Row& row) {
       return std::ranges::all_of(row.cells, is_old);
     };
-    for (data::Pages pages(node_.engine(), {.table = entries, .row_limit = 500},
+    for (data::Pages pages(context_.engine, {.table = entries, .row_limit = 500},
                            base::Deadline::Infinite());
          stats.tombstones > 0 && pages.more();) {
       THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult page, co_await pages.Next());
@@ -234,7 +231,7 @@ class StepRunner {
         base::StrCat(storage::TablesDirectory(context_.options.data_directory), "/",
                      storage::TableDirectoryName(table));
     progress_.doing = "rewrites " + table.QualifiedName();
-    absl::Status status = co_await storage::UpkeepOf(node_.engine()).RewriteAll(table.id);
+    absl::Status status = co_await context_.engine.upkeep().RewriteAll(table.id);
     Generations written;
     if (status.ok()) status = co_await ListGenerations(directory, 2, &written);
     if (status.ok())
@@ -274,7 +271,7 @@ class StepRunner {
   }
 
   const PurgeContext& context_;
-  Node& node_;
+  ClusterMember& node_;
   const PurgeScope scope_;
   const int64_t before_micros_;
   PurgeProgress& progress_;

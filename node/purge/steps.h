@@ -13,17 +13,40 @@
 
 #include "base/job_runner.h"
 #include "coordinator/views/upkeep.h"
-#include "node/node.h"
+#include "node/cluster_member.h"
+#include "node/node_deps.h"
+#include "storage/engine.h"
+
+namespace tholos::backup {
+class Service;
+}
+
+namespace tholos::cluster {
+class RingMover;
+}
+
+namespace tholos::coordinator {
+class ClusterCoordinator;
+}
+
+namespace tholos::repair {
+class Service;
+}
 
 namespace tholos::node {
 
 enum class PurgeStep : uint8_t { kDeliver, kRepair, kViews, kErase, kCount };
 
 struct PurgeContext {
-  Node& node;
+  ClusterMember& node;
   const NodeOptions& options;
   const NodeDeps& deps;
+  storage::Engine& engine;
+  coordinator::ClusterCoordinator& coordinator;
   coordinator::ViewUpkeep& views;
+  cluster::RingMover& ring;
+  repair::Service& repair;
+  backup::Service* backup;  // null: the node has no backups
   base::JobRunner& jobs;
 };
 

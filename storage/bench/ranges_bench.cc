@@ -78,7 +78,7 @@ class Move {
     Step("write", [this] { Run(WriteAll()); });
     Step("flush", [this] { THOLOS_CHECK_OK(Run(from_->Flush(std::nullopt))); });
     Step("share", [this] {
-      auto shared = Run(SharingOf(*from_).ShareRanges(MovedTable(), {{}}, "s"));
+      auto shared = Run(from_->sharing().ShareRanges(MovedTable(), {{}}, "s"));
       THOLOS_CHECK_OK(shared.status());
       shared_ = *std::move(shared);
     });
@@ -174,7 +174,7 @@ class Move {
       }());
     }
     THOLOS_CHECK_OK(
-        Run(SharingOf(*to_).AdoptChecked(MovedTable(), name, {sstable::TokenInterval::All()})));
+        Run(to_->sharing().AdoptChecked(MovedTable(), name, {sstable::TokenInterval::All()})));
   }
 
   // As fast as anything can carry it.

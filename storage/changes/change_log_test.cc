@@ -32,7 +32,7 @@ class ChangeLogTest : public ::testing::Test {
     w_.BootWithShards(shards);
     ASSERT_EQ(w_.OpenNow(), absl::OkStatus());
   }
-  ChangeLog& log() { return *ChangeLogsOf(*w_.engine).Find(TestTableId(0)); }
+  ChangeLog& log() { return *w_.engine->change_logs().Find(TestTableId(0)); }
   ChangePosition End() {
     const auto end = [this]() -> base::Task<ChangePosition> { co_return log().End(); };
     return w_.world.Run(end());

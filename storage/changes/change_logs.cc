@@ -4,7 +4,6 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "storage/sharded_engine.h"
 
 namespace tholos::storage {
 
@@ -79,10 +78,6 @@ base::Task<absl::Status> ChangeLogs::Load(data::TableId table, sstable::TokenInt
     log->Mark({.tokens = std::move(tokens)});
   if (before != nullptr) before->EndLoad();
   co_return status;
-}
-
-ChangeLogs& ChangeLogsOf(Engine& engine) {
-  return dynamic_cast<ShardedEngine&>(engine).change_logs();
 }
 
 }  // namespace tholos::storage

@@ -39,9 +39,6 @@ class ChangeLogs {
   ByTable complete_;
 };
 
-// `engine` must be one that Engine::Open has given.
-ChangeLogs& ChangeLogsOf(Engine& engine);
-
 // The log must not be in use. A crash leaves it whole or invalid.
 base::Task<absl::Status> RemoveChangeLog(base::FileSystem& fs, std::string directory);
 

@@ -88,7 +88,7 @@ TEST_P(SmallDisk, RangesLeaveAFullDisk) {
   FillUp();
   const data::TokenRange range{.start = -(int64_t{1} << 60) - 12345678901234567,
                                .end = int64_t{3} << 59};
-  EXPECT_EQ(w_.world.Run(SharingOf(*w_.engine).ShareRanges(table_, {range}, "out")).status(),
+  EXPECT_EQ(w_.world.Run(w_.engine->sharing().ShareRanges(table_, {range}, "out")).status(),
             absl::OkStatus());
   EXPECT_EQ(w_.world.Run(w_.engine->RemoveExport(table_, "out")), absl::OkStatus());
   ASSERT_EQ(w_.world.Run(w_.engine->DropRanges(table_, {range})), absl::OkStatus());

@@ -20,7 +20,4 @@ class Scanning {
                                                             base::Deadline deadline) = 0;
 };
 
-// Null unless `engine` is one that Engine::Open has given.
-inline Scanning* ScanningOf(Engine& engine) { return dynamic_cast<Scanning*>(&engine); }
-
 }  // namespace tholos::storage

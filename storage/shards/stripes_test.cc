@@ -88,8 +88,7 @@ std::vector<std::string> PagesUnder(base::Sharding sharding, bool split) {
                                 .wants_digest = true,
                                 .rows_max = 40};
          ;) {
-      const data::ScanResult step =
-          w.world.Run(ScanningOf(*w.engine)->Scan(scan, w.Soon())).value();
+      const data::ScanResult step = w.world.Run(w.engine->scanning().Scan(scan, w.Soon())).value();
       pages.push_back(data::EncodeScanResult(step));
       if (!step.end.has_value()) break;
       scan.range.start = *step.end;
@@ -120,7 +119,7 @@ TEST(Stripes, OldFilesAreSplitInOnePassWithoutACommand) {
   EXPECT_EQ(w.Sum([](const StorageMetrics& of) { return of.compaction_read_bytes.value(); }),
             bytes);
   EXPECT_EQ(w.world.Run(w.engine->Stats(w.table))->sstables, 8U);
-  EXPECT_EQ(w.world.Run(UpkeepOf(*w.engine).EndsOfLogs()).layout, 1U) << "log shipping goes on";
+  EXPECT_EQ(w.world.Run(w.engine->upkeep().EndsOfLogs()).layout, 1U) << "log shipping goes on";
   EXPECT_EQ(w.Rows(), 400U);
   EXPECT_THAT(w.Orphans(), ::testing::IsEmpty());
 }
@@ -263,9 +262,9 @@ TEST(Stripes, ADamagedSharedFileIsSetAsideOnAllShards) {
     EXPECT_TRUE(absl::IsDataLoss(w.world.Run(w.Scan(w.table)).status()));
     const std::atomic<bool> stop = false;
     const auto damage =
-        w.world.Run(UpkeepOf(*w.engine).FindDamage(w.table, /*all_files=*/false, &stop)).value();
+        w.world.Run(w.engine->upkeep().FindDamage(w.table, /*all_files=*/false, &stop)).value();
     ASSERT_EQ(damage.size(), 1U);
-    w.Do(UpkeepOf(*w.engine).SetAside(w.table, damage[0]));
+    w.Do(w.engine->upkeep().SetAside(w.table, damage[0]));
     size_t left = 0;
     for (int key = 0; key < 300; ++key) {
       const data::Token token = data::TokenOf(base::StrCat(key));

@@ -114,7 +114,7 @@ void EngineWorld::AddKey() {
 
 base::Task<absl::Status> EngineWorld::RotateKey() {
   AddKey();
-  THOLOS_CO_RETURN_IF_ERROR(co_await UpkeepOf(*engine).RenewLogs(/*discard=*/false));
+  THOLOS_CO_RETURN_IF_ERROR(co_await engine->upkeep().RenewLogs(/*discard=*/false));
   const auto pace = [](uint64_t) { return base::Task<absl::Status>::Ready(absl::OkStatus()); };
   const std::string work_file = options.directory + "/.rewrite";
   co_return co_await encryption::RewriteFiles(

@@ -283,7 +283,7 @@ TEST(HintsOffTest, NoHintIsStoredAndRepairBringsTheWrites) {
   for (const bool hints : {true, false}) {
     NamedNodes nodes(1);
     nodes.more_options = [hints](int, node::NodeOptions& options) {
-      options.hinted_handoff = hints;
+      options.coordinator.hints.stores = hints;
       options.repair.interval = absl::Hours(24);
     };
     ASSERT_TRUE(nodes.StartWithTable(3));

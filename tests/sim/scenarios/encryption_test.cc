@@ -305,7 +305,7 @@ class KeyJuggler {
   bool Restart(int n) {
     const ring::NodeId id = story_.cluster().node(n)->id();
     const auto check =
-        story_.On(0, [&](node::Node& node) { return node::CheckStop(node, {id}, {}); });
+        story_.On(0, [&](node::Node& node) { return node::CheckStop(node.health(), {id}, {}); });
     if (!check.value().cannot_start.empty()) return ++refusals > 0;
     ++stops;
     story_.cluster().Kill(n);

@@ -60,8 +60,9 @@ TEST(FutureTimestamps, OfEarlierWritesAreNamedAndCanBeDeleted) {
       "60");
   story.Run("INSERT INTO t.people (k, c, v) VALUES (1, 'a', 'ordinary')");
   const auto restart_with = [&](absl::Duration bound) {
-    story.cluster().Configure(
-        [bound](int, node::NodeOptions& options) { options.timestamp_ahead_max = bound; });
+    story.cluster().Configure([bound](int, node::NodeOptions& options) {
+      options.coordinator.timestamp_ahead_max = bound;
+    });
     story.Kill(0);
     story.Boot(0);
   };

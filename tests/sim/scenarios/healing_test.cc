@@ -317,7 +317,7 @@ TEST(Healing, ARowStaysDeletedIfARolledBackNodeStartsTwiceWithClocksBehind) {
 TEST(Healing, ARowStaysDeletedIfClocksWereFarBehindTheTimestampOfItsDeletion) {
   HealingStory story(/*seed=*/15);
   story.cluster().Configure([](int, node::NodeOptions& options) {
-    options.timestamp_ahead_max = absl::InfiniteDuration();
+    options.coordinator.timestamp_ahead_max = absl::InfiniteDuration();
   });
   ASSERT_TRUE(story.Create());
   story.Insert(1, 1, kAll);
@@ -514,7 +514,7 @@ TEST(Healing, AWriteThatArrivesAfterItsHintWasDroppedReachesAllReplicas) {
   SimCluster cluster({.seed = 30,
                       .places = std::vector<Place>(3),
                       .configure = [](int, node::NodeOptions& options) {
-                        options.hinted_handoff = false;
+                        options.coordinator.hints.stores = false;
                         options.repair.interval = absl::Hours(24);
                       }});
   for (const int n : {0, 1, 2}) cluster.Boot(n);
@@ -634,7 +634,7 @@ TEST(Healing, ARowThatAReplicaCannotStoreIsNamed) {
       story.Run(0, "INSERT INTO t.rows (p, c, v) VALUES (77, 1, '" + std::string(9000, 'v') + "')")
           .ok());
   story.cluster().Configure(
-      [](int, node::NodeOptions& options) { options.mutation_bytes_max = 8000; });
+      [](int, node::NodeOptions& options) { options.engine.mutation_bytes_max = 8000; });
   ASSERT_TRUE(story.Boot(2));
   EXPECT_THAT(story.Repair(0).status().message(), HasSubstr("partition (77)"));
 }

@@ -94,8 +94,9 @@ class Ward : public CqlStory {
 
   // What node 0 says would fail.
   std::vector<std::string> Losses(const std::vector<ring::NodeId>& stopping) {
-    const auto check = On(0, node::CheckStop(*cluster().node(0), {stopping.begin(), stopping.end()},
-                                             {Level::kOne, Level::kQuorum, Level::kLocalQuorum}));
+    const auto check =
+        On(0, node::CheckStop(cluster().node(0)->health(), {stopping.begin(), stopping.end()},
+                              {Level::kOne, Level::kQuorum, Level::kLocalQuorum}));
     std::vector<std::string> losses;
     for (const auto& loss : check.value().losses)
       if (loss.keyspace == "t")
@@ -268,7 +269,7 @@ TEST(StopCheck, CountsALocalLevelThatSimpleStrategyAlwaysMeets) {
                        "CREATE KEYSPACE s WITH replication = {'class': 'SimpleStrategy', "
                        "'replication_factor': 3}")
                   .ok());
-  const auto check = ward.On(0, node::CheckStop(*ward.cluster().node(0), {ward.id(1)},
+  const auto check = ward.On(0, node::CheckStop(ward.cluster().node(0)->health(), {ward.id(1)},
                                                 {coordinator::ConsistencyLevel::kLocalQuorum}));
   std::vector<std::string> losses;
   for (const auto& loss : check.value().losses)

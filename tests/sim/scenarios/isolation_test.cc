@@ -104,7 +104,7 @@ TEST(Isolation, APageEndsAtTheLimitOfOneRead) {
   constexpr int kRows = 1200;
   CqlStory story(1, 1);
   story.cluster().Configure([](int, node::NodeOptions& options) {
-    options.memtable_bytes_max = options.commitlog_bytes_max = 64 << 20;
+    options.engine.memtable_bytes_max = options.engine.commitlog_bytes_max = 64 << 20;
   });
   ASSERT_TRUE(story.Start() &&
               story.CreateTable("rows", "p int, c bigint, pad text, PRIMARY KEY (p, c)"));

@@ -68,7 +68,7 @@ TEST(DistantRepair, NeedsFewRoundTripsAndStillFindsEveryDifference) {
     story.Run(batch + "APPLY BATCH");
   }
   nodes.Configure([](int, node::NodeOptions& options) {
-    options.hinted_handoff = false;
+    options.coordinator.hints.stores = false;
     options.repair.page_bytes = 4 << 10;
     options.repair.throttled_page_bytes = 1 << 10;
   });

@@ -132,8 +132,8 @@ TEST(LastCopy, WhatAPassHasSeenOrBroughtSurvivesAPowerFailureWithPeriodicSync) {
     ASSERT_TRUE(story.Create());
     story.Kill(2);
     story.cluster().Configure([](int, node::NodeOptions& options) {
-      options.commitlog_sync = storage::CommitLogSync::kPeriodic;
-      options.commitlog_sync_period = absl::Minutes(10);
+      options.engine.commitlog_sync = storage::CommitLogSync::kPeriodic;
+      options.engine.commitlog_sync_period = absl::Minutes(10);
     });
     if (!missed) ASSERT_TRUE(story.Boot(2));
     for (int p = 0; p < 100; ++p) story.Insert(p, 0, missed ? kQuorum : kAll);

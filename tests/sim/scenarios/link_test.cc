@@ -38,7 +38,8 @@ struct TwoSites : RingStory {
     }
   }
   void RestartWithoutHints() {
-    cluster().Configure([](int, node::NodeOptions& options) { options.hinted_handoff = false; });
+    cluster().Configure(
+        [](int, node::NodeOptions& options) { options.coordinator.hints.stores = false; });
     for (const int n : {0, 1, 2}) {
       cluster().Kill(n);
       cluster().Boot(n);
@@ -224,7 +225,7 @@ TEST(Link, ARevocationReachesADatacenterThatMissedIt) {
   story.Run("CREATE ROLE client");
   story.Run("GRANT SELECT ON t.rows TO client");
   nodes.Configure([](int n, node::NodeOptions& options) {
-    options.hinted_handoff = false;
+    options.coordinator.hints.stores = false;
     if (n == 3) options.access = cluster::Access::kPermissions;
   });
   for (const int n : {0, 3}) {

@@ -142,11 +142,12 @@ class ScanBounds : public ::testing::Test {
   SimCluster cluster_{{.places = std::vector<Place>(1),
                        .shards = 1,
                        .configure = [](int, node::NodeOptions& options) {
-                         options.query_limits.unpaged_bytes_max = 3 << 20;
-                         options.memory_shared = false;
-                         options.memtable_bytes_max = options.commitlog_bytes_max = 32 << 20;
-                         options.commitlog_segment_bytes = 1 << 20;
-                         options.mutation_bytes_max = 64 << 10;
+                         options.limits.unpaged_bytes_max = 3 << 20;
+                         options.engine.memory_shared = false;
+                         options.engine.memtable_bytes_max = options.engine.commitlog_bytes_max =
+                             32 << 20;
+                         options.engine.commitlog_segment_bytes = 1 << 20;
+                         options.engine.mutation_bytes_max = 64 << 10;
                        }}};
 };
 

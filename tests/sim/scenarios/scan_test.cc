@@ -124,7 +124,7 @@ class DivergedScans {
             .shards = static_cast<int>(1 + seed % 3),
             .faults = {"hints_dropped", bug},
             .configure = [seed](int, node::NodeOptions& options) {
-              options.query_limits.filtered_rows_max = seed % 4 == 0 ? 1000 : 3 + seed % 4 * 4;
+              options.limits.filtered_rows_max = seed % 4 == 0 ? 1000 : 3 + seed % 4 * 4;
             }};
   }
 

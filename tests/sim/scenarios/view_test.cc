@@ -271,7 +271,7 @@ TEST(ViewPages, EndEarlyWhileMemoryIsScarceAndLoseNoRow) {
     SimCluster cluster({.places = std::vector<Place>(1),
                         .shards = 1,
                         .configure = [scarce](int, node::NodeOptions& options) {
-                          if (scarce) options.in_flight_bytes_max = 1 << 20;
+                          if (scarce) options.coordinator.in_flight_bytes_max = 1 << 20;
                         }});
     cluster.Boot(0);
     cluster.simulation().RunUntil([&] { return cluster.AllUp(); }, absl::Minutes(2));

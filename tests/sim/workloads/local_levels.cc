@@ -23,7 +23,7 @@ class LocalLevels : public Workload {
     cluster().SetAddresses([this](int n) { return AddressOf(n); });
     cluster().Configure([this](int, node::NodeOptions& node) {
       // Two range reads fit, and a few writes.
-      node.in_flight_bytes_max = 640 << 10;
+      node.coordinator.in_flight_bytes_max = 640 << 10;
       if (has_roles_) node.access = cluster::Access::kPermissions;
       node.seeds = {AddressOf(0), AddressOf(1)};
     });

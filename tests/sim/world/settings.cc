@@ -21,7 +21,7 @@ struct Setting {
 // clang-format off
 constexpr Setting kSettings[] = {
     {"shared_memory", 0.25, [](uint64_t seed) { return seed % 4 == 1; },
-     [](NodeOptions& o, uint64_t) { o.memory_shared = true; o.cache_bytes_max = 128 << 10; }},
+     [](NodeOptions& o, uint64_t) { o.engine.memory_shared = true; o.engine.cache_bytes_max = 128 << 10; }},
     // Clocks are up to an hour off. With the shipped bound such nodes refuse writes that need their clocks. Without it they take them,
     // and nothing may be lost either way.
     {"bounded_clock_skew", 0.2, [](uint64_t seed) { return seed % 5 == 0; },
@@ -39,9 +39,9 @@ constexpr Setting kSettings[] = {
     {"small_throttled_pages", 0.15, [](uint64_t seed) { return seed % 8 == 6; },
      [](NodeOptions& o, uint64_t) { o.repair.throttled_page_bytes = 2 << 10; }},
     {"changing_sharding", 0.2, [](uint64_t seed) { return seed % 5 == 4; },
-     [](NodeOptions& o, uint64_t start) { o.sharding_bits = static_cast<int>(start % 3 * 5); }},
+     [](NodeOptions& o, uint64_t start) { o.sharding_ignore_msb = static_cast<int>(start % 3 * 5); }},
     {"few_open_files", 0.15, [](uint64_t seed) { return seed % 6 == 5; },
-     [](NodeOptions& o, uint64_t) { o.open_sstables_max = 4; }},
+     [](NodeOptions& o, uint64_t) { o.engine.open_sstables_max = 4; }},
     {"merged_streams", 0.67, [](uint64_t seed) { return seed % 3 != 1; },
      [](NodeOptions& o, uint64_t) { o.merged_stream_bytes_min = 0; }},
     {"short_metadata_log", 0.2, [](uint64_t) { return false; },
@@ -71,12 +71,13 @@ bool Settings::Has(std::string_view name) const {
 
 void Settings::ApplyTo(NodeOptions& options, uint64_t start) const {
   // Small, so that flushes, rotations and compactions happen within a run.
-  options.memtable_bytes_max = 64 << 10;
-  options.commitlog_segment_bytes = 64 << 10;
-  options.commitlog_bytes_max = 512 << 10;
-  options.mutation_bytes_max = 16 << 10;
+  options.engine.memtable_bytes_max = 64 << 10;
+  options.engine.commitlog_segment_bytes = 64 << 10;
+  options.engine.commitlog_bytes_max = 512 << 10;
+  options.engine.mutation_bytes_max = 16 << 10;
   options.metadata_entries_kept = 50;
-  options.memory_shared = false;
+  options.statement_statistics = false;
+  options.engine.memory_shared = false;
   options.clock_skew_max = absl::InfiniteDuration();
   options.repair.interval = absl::InfiniteDuration();
   for (const size_t i : chosen_) kSettings[i].apply(options, start);

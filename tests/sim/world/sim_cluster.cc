@@ -140,7 +140,7 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   node::NodeOptions options;
   options.cluster_name = "simulation";
   options.data_directory = DataDirectory(n);
-  options.client = {address.host, 9043};
+  options.advertise_client = {address.host, 9043};
   options.seeds = member.seeds;
   options.replace = member.replaces;
   options.on_left = [this, n, incarnation] {

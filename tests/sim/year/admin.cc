@@ -126,7 +126,7 @@ Task<absl::Status> Admin::CanStop(int n, std::string keyspace) {
   v1::StopCheck check;
   request.add_levels("QUORUM");
   THOLOS_CO_RETURN_IF_ERROR(co_await world_.Call(
-      n, [&](node::Node& node) { return node::FillStopCheck(node, request, check); }));
+      n, [&](node::Node& node) { return node::FillStopCheck(node.health(), request, check); }));
   bool can_stop = check.unavailable().empty();
   for (const auto& loss : check.losses()) can_stop &= loss.keyspace() != keyspace;
   co_return can_stop ? absl::OkStatus() : absl::UnavailableError(check.ShortDebugString());
@@ -134,14 +134,15 @@ Task<absl::Status> Admin::CanStop(int n, std::string keyspace) {
 
 Task<absl::Status> Admin::HoldUpgrade(int n) {
   v1::Upgrade response;
-  co_return co_await Run(n, "HoldUpgrade",
-                         [&](node::Node& node) { return node::RunHoldUpgrade(node, response); });
+  co_return co_await Run(n, "HoldUpgrade", [&](node::Node& node) {
+    return node::RunHoldUpgrade(node.health(), response);
+  });
 }
 
 Task<absl::Status> Admin::FinalizeUpgrade(int n) {
   v1::Upgrade response;
   co_return co_await Run(n, "FinalizeUpgrade", [&](node::Node& node) {
-    return node::RunFinalizeUpgrade(node, response);
+    return node::RunFinalizeUpgrade(node.health(), response);
   });
 }
 

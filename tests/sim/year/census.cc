@@ -14,7 +14,7 @@ namespace {
 base::Task<absl::StatusOr<std::vector<data::Partition>>> ReadAroundDamage(storage::Engine& engine,
                                                                           const Census& census) {
   const std::atomic<bool> stop = false;
-  storage::Upkeep& upkeep = storage::UpkeepOf(engine);
+  storage::Upkeep& upkeep = engine.upkeep();
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<storage::Damage> damages,
                              co_await upkeep.FindDamage(census.table, /*all_files=*/true, &stop));
   for (storage::Damage& damage : damages) {

@@ -46,9 +46,10 @@ base::Task<void> CopiedNode::Run(Configure configure) {
   node::NodeOptions options;
   options.cluster_name = "simulation";
   options.data_directory = directory_;
-  options.client = {address.host, 9043};
-  options.commitlog_segment_bytes = 64 << 10;
-  options.mutation_bytes_max = 16 << 10;
+  options.advertise_client = {address.host, 9043};
+  options.engine.commitlog_segment_bytes = 64 << 10;
+  options.engine.mutation_bytes_max = 16 << 10;
+  options.statement_statistics = false;
   options.on_fatal_error = [this](const absl::Status& why) {
     state_->failure = why;
     machine_->Kill();

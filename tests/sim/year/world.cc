@@ -141,7 +141,7 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
           .faults = options.faults,
           .configure =
               [this, hints_window, encrypts_late](int n, node::NodeOptions& node) {
-                node.hints_window = hints_window;
+                node.coordinator.hints.age_max = hints_window;
                 node.clock_skew_max = node::NodeOptions().clock_skew_max;
                 // The timeline must know of every ring change, so the operator balances the ring.
                 node.balance_after = absl::InfiniteDuration();
@@ -151,7 +151,7 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
                 // No request of this workload has a longer timeout.
                 node.repair.request_time_max = absl::Seconds(5);
                 node.replace_forced = (replace_forced_ & Only(n)) != 0;
-                node.hinted_handoff = hints_;
+                node.coordinator.hints.stores = hints_;
                 if (has_old_release_) node.known_format_level = cluster::kFormatLevel - 1;
                 node.on_fatal_error = [this, n](const absl::Status& why) {
                   Note(base::StrCat("n", n, " stops for good: ", why.message().substr(0, 80)));
@@ -182,10 +182,7 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
 
 void World::AttachSettings(int n, node::NodeOptions& options) {
   static NoProcessLog log;
-  node::Config config;
-  config.hints_window = options.hints_window;
-  config.hinted_handoff = options.hinted_handoff;
-  const auto settings = std::make_shared<node::RuntimeSettings>(config, options, log);
+  const auto settings = std::make_shared<node::RuntimeSettings>(node::Config{options}, log);
   settings_[n] = settings;
   options.take_stored_settings = [settings](node::Node& node) {
     return settings->TakeStored(node);
