@@ -50,6 +50,13 @@ function(tholos_test NAME)
   file(GENERATE OUTPUT ${tholos_BINARY_DIR}/test_sources/${NAME}
     CONTENT "${CMAKE_CURRENT_SOURCE_DIR};$<TARGET_PROPERTY:${NAME},SOURCES>")
   add_test(NAME ${NAME} COMMAND ${NAME} --gtest_brief=1)
+  set(label unit)
+  if(NAME MATCHES "_process_test$")
+    set(label processes)
+  elseif(NAME MATCHES "_sim_test$" AND CMAKE_CURRENT_SOURCE_DIR STREQUAL "${tholos_SOURCE_DIR}/tests")
+    set(label simulation)
+  endif()
+  set_tests_properties(${NAME} PROPERTIES LABELS ${label})
 endfunction()
 
 if(THOLOS_FUZZERS)

@@ -26,7 +26,11 @@ option(THOLOS_BOUNDS_CHECKS "Compile with the standard library's bounds checks" 
 if(THOLOS_BOUNDS_CHECKS)
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
 endif()
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -gline-tables-only")
+option(THOLOS_LINE_TABLES "Optimised programs have debug line tables, which take a tenth of the build" OFF)
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+if(THOLOS_LINE_TABLES)
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -gline-tables-only")
+endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 
 set(THOLOS_SANITIZE "" CACHE STRING "Sanitizers to build with, comma separated")
