@@ -130,6 +130,12 @@ target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 t
 
 add_executable(tholosd no_seeded_faults.cc)
 target_link_libraries(tholosd PRIVATE tholos_server_main tholos_allocator)
+if(THOLOS_QUICK)
+  # Of the copies of an inline function, the linker keeps the first. That must be an optimised one.
+  foreach(module base data sstable storage ring rpc replica coordinator cql server)
+    target_link_options(tholosd PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:tholos_${module}>,--no-whole-archive")
+  endforeach()
+endif()
 
 if(THOLOS_TESTS)
   tholos_test(server_test
