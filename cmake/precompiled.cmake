@@ -35,7 +35,7 @@ tholos_profile(control precompiled_cluster.h "tholos_(cluster|backup|node|cql_co
 tholos_profile(commands precompiled_commands.h "tholos|tholos_(server_main|server_cold|cli_cold${background_with_exceptions})" ${for_size})
 tholos_profile(storage precompiled_core.h "tholos_(encryption|sstable|storage|ring|migrate)" -fno-exceptions)
 tholos_profile(requests precompiled_cluster.h "tholos_(gossip|replica|coordinator|repair|cql|watch)" -fno-exceptions)
-tholos_profile(proto precompiled_grpc.h "tholos_(proto|client)")
+tholos_profile(proto precompiled_grpc.h "tholos_(proto|standard_proto|client)")
 tholos_profile(server precompiled_server.h "tholos_(server|cli)")
 tholos_profile(plain precompiled.h ".*")
 if(THOLOS_TESTS)

@@ -56,8 +56,7 @@ std::vector<std::shared_ptr<const ConnectedClient>> ClientList::All() const {
   absl::MutexLock lock(&mutex_);
   for (const auto& one : clients_) {
     auto client = one.lock();
-    if (client != nullptr && (!client->facts().is_open || client->facts().is_open()))
-      all.push_back(std::move(client));
+    if (client != nullptr) all.push_back(std::move(client));
   }
   return all;
 }

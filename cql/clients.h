@@ -6,7 +6,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -27,9 +26,6 @@ class ConnectedClient {
     std::map<std::string, std::string> options;  // of STARTUP; DRIVER_NAME, DRIVER_VERSION, ...
     std::string tls_protocol;                    // empty: a plain connection
     std::string tls_cipher;
-    bool is_grpc_with_tls = false;
-    // For a connection whose end nobody reports: whether it is still open.
-    std::function<bool()> is_open = nullptr;
   };
   // Only this many options are kept, and only short ones.
   static constexpr size_t kOptionsMax = 16;

@@ -20,7 +20,8 @@ struct PointStatement {
   std::string_view id;
   // Each value is a big-endian length of 4 bytes (-1: null, -2: unset) and its bytes, as both protocols send them.
   std::string_view values;
-  uint64_t parameters_id = 0;  // as in QueryOptions
+  uint64_t parameters_id = 0;             // as in QueryOptions
+  std::span<const GivenKind> kinds = {};  // of typed values; raw ones have none
 };
 
 // An execution that refers to its caller's memory.

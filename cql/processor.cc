@@ -217,9 +217,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     Shard& shard = CurrentShard();
     const PreparedPlan* known = shard.plans.Find(query.id);
     const PointReadPlan* plan = known == nullptr ? nullptr : known->plan->point_read();
-    if (plan == nullptr ||
-        (query.parameters_id != 0 && query.parameters_id != plan->parameters_id()))
-      return nullptr;
+    if (plan == nullptr || !TakesValuesOf(*plan, query)) return nullptr;
     const ring::ClusterState& state = *shard.State();
     if (!MaySkipTheGeneralPath(*known, state, who)) return nullptr;
     ShardStatistics::Entry* entry = nullptr;
@@ -251,9 +249,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     shard.point_plans.clear();
     for (const PointStatement& statement : write.statements) {
       const Plan* plan = FindPointWrite(shard, *state, statement.id, who, &started);
-      if (plan == nullptr ||
-          (statement.parameters_id != 0 && statement.parameters_id != plan->parameters_id()))
-        return std::nullopt;
+      if (plan == nullptr || !TakesValuesOf(*plan, statement)) return std::nullopt;
       shard.point_plans.push_back(plan->write_plan());
     }
     if (started.plans.empty()) return std::nullopt;
@@ -387,6 +383,16 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       return nullptr;
     started->Add(known->plan, bytes);
     return known->plan.get();
+  }
+
+  // The client has encoded the values for the types that the plan's parameters have.
+  static bool TakesValuesOf(const Plan& plan, const auto& execution) {
+    const auto fits = [](const GivenKind& kind, const ResultColumn& parameter) {
+      return CheckKind(kind, parameter.type).ok();
+    };
+    return (execution.parameters_id == 0 || execution.parameters_id == plan.parameters_id()) &&
+           (execution.kinds.empty() ||
+            std::ranges::equal(execution.kinds, plan.parameters(), fits));
   }
 
   // The plan is current, nothing traces or audits it, and the role may run it.

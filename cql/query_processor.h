@@ -123,8 +123,9 @@ struct PointQuery {
   std::string_view id;
   std::span<const std::string_view> values;
   coordinator::ConsistencyLevel consistency = coordinator::ConsistencyLevel::kQuorum;
-  uint32_t page_size = 0;      // 0: unpaged
-  uint64_t parameters_id = 0;  // as in QueryOptions; only ExecuteAtOnce takes one
+  uint32_t page_size = 0;                 // 0: unpaged
+  uint64_t parameters_id = 0;             // as in QueryOptions; only ExecuteAtOnce takes one
+  std::span<const GivenKind> kinds = {};  // of typed values; raw ones have none
 };
 
 // One statement of a batch: a text or a prepared one, and its values.

@@ -67,12 +67,18 @@ add_library(tholos_server STATIC
   grpc/backup_calls.cc
   grpc/call_line.cc
   grpc/callers.cc
+  grpc/client_call.cc
+  grpc/client_connection.cc
   grpc/client_port.cc
   grpc/client_service.cc
   grpc/convert.cc
-  grpc/run_statement.cc
+  grpc/plain_request.cc
+  grpc/proto_wire.cc
+  grpc/response_writer.cc
+  grpc/standard_services.cc
+  grpc/statement.cc
   grpc/statement_call.cc
-  grpc/uploads.cc
+  grpc/stream_call.cc
   grpc/health_calls.cc
   grpc/logins.cc
   grpc/metadata_calls.cc
@@ -83,7 +89,7 @@ add_library(tholos_server STATIC
   grpc/ring_calls.cc
   grpc/ring_forecast.cc
   grpc/server.cc
-  grpc/session_reactor.cc
+  grpc/session_call.cc
   grpc/status.cc
   grpc/topology.cc
   grpc/values.cc
@@ -119,8 +125,8 @@ add_library(tholos_server STATIC
   withdrawal.cc
   crash_report.cc)
 target_link_libraries(tholos_server PRIVATE tholos_console Boost::headers absl::failure_signal_handler absl::stacktrace absl::symbolize)
-target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
-tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|setting_forms|http/|grpc/(admin|backup|health|metadata|operator|privacy|relayed|repair|ring)_")
+target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog tholos_standard_proto)
+tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|setting_forms|http/|grpc/(admin|backup|health|metadata|operator|privacy|relayed|repair|ring|standard)_")
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
 tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc first_superuser.cc setting_forms.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
@@ -146,6 +152,7 @@ if(THOLOS_TESTS)
       grpc/admin_rights_test.cc
       grpc/arrow_page_test.cc
       grpc/convert_test.cc
+      grpc/plain_request_test.cc
       grpc/values_test.cc
       http/console_access_test.cc
       http/server_test.cc

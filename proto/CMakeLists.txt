@@ -27,3 +27,17 @@ target_include_directories(tholos_proto SYSTEM PUBLIC $<BUILD_INTERFACE:${genera
 target_compile_options(tholos_proto PRIVATE -w)
 target_link_libraries(tholos_proto PUBLIC PkgConfig::grpc protobuf::libprotobuf)
 tholos_complete_abseil(tholos_proto)
+
+# Only the server has these, because an application may link gRPC's own copies of them.
+set(sources)
+foreach(stem proto/standard/health proto/standard/reflection)
+  add_custom_command(
+    OUTPUT ${generated}/${stem}.pb.cc ${generated}/${stem}.pb.h
+    COMMAND protobuf::protoc -I ${tholos_SOURCE_DIR} --cpp_out=${generated} ${tholos_SOURCE_DIR}/${stem}.proto
+    DEPENDS ${tholos_SOURCE_DIR}/${stem}.proto
+    VERBATIM)
+  list(APPEND sources ${generated}/${stem}.pb.cc ${generated}/${stem}.pb.h)
+endforeach()
+add_library(tholos_standard_proto STATIC ${sources})
+target_compile_options(tholos_standard_proto PRIVATE -w)
+target_link_libraries(tholos_standard_proto PUBLIC tholos_proto)

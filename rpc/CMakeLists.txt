@@ -7,13 +7,16 @@ tholos_module(rpc
     dns.cc
     frame.cc
     grpc_address.cc
+    grpc_call.cc
     grpc_client.cc
+    grpc_headers.cc
     grpc_server.cc
     grpc_session.cc
     grpc_socket.cc
     grpc_transport.cc
     grpc_wire.cc
     handshake.cc
+    internode_socket.cc
     shard_port.cc
     stream.cc
     tls/certificate.cc
@@ -22,7 +25,7 @@ tholos_module(rpc
     transport.cc
     verbs/table.cc
   DEPS base proto
-  LIBS PkgConfig::nghttp2 PkgConfig::ssl PkgConfig::crypto PkgConfig::zstd
+  LIBS PkgConfig::nghttp2 PkgConfig::ssl PkgConfig::crypto PkgConfig::zlib PkgConfig::zstd
   TESTS
     frame_compression_test.cc
     call_table_test.cc

@@ -11,8 +11,8 @@
 #include "proto/internode.pb.h"
 #include "rpc/dns.h"
 #include "rpc/grpc_address.h"
-#include "rpc/grpc_socket.h"
 #include "rpc/handshake.h"
+#include "rpc/internode_socket.h"
 
 namespace tholos::rpc {
 namespace {
@@ -22,7 +22,7 @@ using internode::v1::Hello;
 
 // Confined to `loop_`, but for what Stream and OutboundStream allow everybody.
 class GrpcOutboundStream final : public OutboundStream,
-                                 public GrpcSocket::Owner,
+                                 public InternodeSocket::Owner,
                                  public std::enable_shared_from_this<GrpcOutboundStream> {
  public:
   GrpcOutboundStream(base::Loop& loop, const Endpoint& to, const Greeting& self, int shard_count,
@@ -91,7 +91,7 @@ class GrpcOutboundStream final : public OutboundStream,
   }
 
   void OnConnected(int fd) {
-    socket_ = std::make_shared<GrpcSocket>(GrpcSession::Side::kDialling, fd, *this, tls_);
+    socket_ = std::make_unique<InternodeSocket>(GrpcSession::Side::kDialling, fd, *this, tls_);
     socket_->Call(to_.ToString());
     if (!BeginWriting()) return;
     Frame frame;
@@ -185,8 +185,8 @@ class GrpcOutboundStream final : public OutboundStream,
   OutboundEvents events_;
   const SocketTls tls_;
   std::unique_ptr<DnsLookup> lookup_;
-  std::unique_ptr<Connector> connector_;  // while connecting
-  std::shared_ptr<GrpcSocket> socket_;    // since then
+  std::unique_ptr<Connector> connector_;     // while connecting
+  std::unique_ptr<InternodeSocket> socket_;  // since then
   bool greeted_ = false;
   bool ended_ = false;
   // Until `done`.

@@ -13,8 +13,8 @@
 #include "proto/internode.pb.h"
 #include "rpc/class_limits.h"
 #include "rpc/grpc_address.h"
-#include "rpc/grpc_socket.h"
 #include "rpc/handshake.h"
+#include "rpc/internode_socket.h"
 
 namespace tholos::rpc {
 namespace {
@@ -45,7 +45,7 @@ struct ServerShared {
 
 // Confined to its shard, but for what Stream and InboundStream allow everybody.
 class GrpcInboundStream final : public InboundStream,
-                                public GrpcSocket::Owner,
+                                public InternodeSocket::Owner,
                                 public std::enable_shared_from_this<GrpcInboundStream> {
  public:
   GrpcInboundStream(ServerShared& shared, ShardStreams& home, base::Loop& loop, uint64_t id)
@@ -57,10 +57,10 @@ class GrpcInboundStream final : public InboundStream,
 
   void Start(int fd) {
     const ListenOptions& options = shared_.options;
-    socket_ = std::make_shared<GrpcSocket>(GrpcSession::Side::kDialled, fd, *this,
-                                           SocketTls{.context = options.tls});
+    socket_ = std::make_unique<InternodeSocket>(GrpcSession::Side::kDialled, fd, *this,
+                                                SocketTls{.context = options.tls});
     socket_->set_message_bytes_max(kHelloBytesMax);
-    peer_host_ = socket_->PeerHost();
+    peer_host_ = socket_->socket().Peer().host;
   }
   void Break(absl::Status why) { socket_->Close(std::move(why)); }
 
@@ -165,9 +165,9 @@ class GrpcInboundStream final : public InboundStream,
   }
 
   absl::Status CheckCertificate(const std::string& host) const {
-    if (socket_->tls() != nullptr) {
-      return socket_->tls()->CheckPeerIsNode(shared_.options.tls_checks_hosts ? host
-                                                                              : std::string());
+    if (socket_->socket().tls() != nullptr) {
+      return socket_->socket().tls()->CheckPeerIsNode(
+          shared_.options.tls_checks_hosts ? host : std::string());
     }
     if (shared_.options.tls_mode != TlsMode::kRequired) return absl::OkStatus();
     return absl::UnauthenticatedError(
@@ -203,7 +203,7 @@ class GrpcInboundStream final : public InboundStream,
   ShardStreams& home_;
   base::Loop& loop_;
   const uint64_t id_;
-  std::shared_ptr<GrpcSocket> socket_;
+  std::unique_ptr<InternodeSocket> socket_;
   FrameCodec codec_;
   std::string peer_host_;
   std::shared_ptr<ByteBudget> budget_;  // since the hello

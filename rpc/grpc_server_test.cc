@@ -15,7 +15,7 @@
 #include "base/strings.h"
 #include "proto/internode.pb.h"
 #include "rpc/grpc_address.h"
-#include "rpc/grpc_session.h"
+#include "rpc/grpc_testing.h"
 #include "rpc/handshake.h"
 
 namespace tholos::rpc {
@@ -34,7 +34,7 @@ InboundEvents Echo() {
           }};
 }
 
-class InternodeServerTest : public testing::Test, public GrpcSession::Owner {
+class InternodeServerTest : public testing::Test {
  protected:
   InternodeServerTest() {
     base::RealExecutorOptions threads;
@@ -69,7 +69,7 @@ class InternodeServerTest : public testing::Test, public GrpcSession::Owner {
   }
   // Reads until the server closes; false if it does not. `session` (null: nobody) takes and answers
   // what comes.
-  bool IsClosed(int fd, absl::Duration patience = kPatience, GrpcSession* session = nullptr) {
+  bool IsClosed(int fd, absl::Duration patience = kPatience, RecordedSession* session = nullptr) {
     const base::MonotonicTime until = clock_.Now() + patience;
     char buffer[4096];
     while (true) {
@@ -80,14 +80,13 @@ class InternodeServerTest : public testing::Test, public GrpcSession::Owner {
       if (count == 0 || (count < 0 && errno == ECONNRESET)) return true;
       if (count < 0) return false;
       if (session == nullptr) continue;
-      EXPECT_TRUE(session->Receive({buffer, static_cast<size_t>(count)}).ok());
+      EXPECT_TRUE(session->Give({buffer, static_cast<size_t>(count)}).ok());
       SendAll(fd, *session);
     }
   }
   // All that `session` has to say; false where the socket is full.
-  static bool SendAll(int fd, GrpcSession& session) {
-    std::string wire;
-    EXPECT_TRUE(session.Produce(&wire, size_t{64} << 20).ok());
+  static bool SendAll(int fd, RecordedSession& session) {
+    const std::string wire = session.Take(size_t{64} << 20);
     for (size_t sent = 0; sent < wire.size();) {
       const ssize_t count =
           send(fd, wire.data() + sent, wire.size() - sent, MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -97,40 +96,32 @@ class InternodeServerTest : public testing::Test, public GrpcSession::Owner {
     return true;
   }
   // Takes from the socket until `messages` have come.
-  void AwaitMessages(int fd, GrpcSession& session, size_t messages) {
+  void AwaitMessages(int fd, RecordedSession& session, size_t messages) {
     char buffer[4096];
-    while (messages_.size() < messages) {
+    while (session.calls[0].messages.size() < messages) {
       const ssize_t count = recv(fd, buffer, sizeof(buffer), 0);
       ASSERT_GT(count, 0);
-      ASSERT_TRUE(session.Receive({buffer, static_cast<size_t>(count)}).ok());
+      ASSERT_TRUE(session.Give({buffer, static_cast<size_t>(count)}).ok());
     }
   }
   // A dialling side that has begun its call and greets next.
-  std::unique_ptr<GrpcSession> Greet(Versions versions = kVersions) {
-    auto session = std::make_unique<GrpcSession>(GrpcSession::Side::kDialling, *this);
-    session->Call("127.62.4.1:1");
+  std::unique_ptr<RecordedSession> Greet(Versions versions = kVersions) {
+    auto session = std::make_unique<RecordedSession>(GrpcSession::Side::kDialling);
+    session->Call();
     internode::v1::Frame frame;
     frame.mutable_hello()->set_protocol_version(versions.newest);
     frame.mutable_hello()->set_oldest_version(versions.oldest);
     frame.mutable_hello()->set_cluster_name("test");
     frame.mutable_hello()->set_endpoint("127.62.4.2:7000");
     frame.mutable_hello()->set_stream_class(static_cast<uint32_t>(VerbClass::kBulk));
-    session->Send(MakeGrpcMessage(frame.SerializeAsString()));
+    session->calls[0].Send(MakeGrpcMessage(frame.SerializeAsString()));
     return session;
   }
-
-  bool OnMessage(std::string_view message) override {
-    messages_.emplace_back(message);
-    return true;
-  }
-  void OnPeerEnded(absl::Status why) override { ended_ = std::move(why); }
 
   base::RealClock clock_;
   std::unique_ptr<base::RealExecutor> executor_;
   std::unique_ptr<InternodeServer> server_;
   std::vector<int> fds_;
-  std::vector<std::string> messages_;
-  absl::Status ended_;
 };
 
 TEST_F(InternodeServerTest, BytesThatAreNoHttp2CloseTheirConnection) {
@@ -163,8 +154,8 @@ TEST_F(InternodeServerTest, APeerThatNeverGreetsIsGivenUp) {
   const int silent = Connect();
   // It lives, and answers pings.
   const int lively = Connect();
-  GrpcSession session(GrpcSession::Side::kDialling, *this);
-  session.Call("127.62.4.1:1");
+  RecordedSession session(GrpcSession::Side::kDialling);
+  session.Call();
   ASSERT_TRUE(SendAll(lively, session));
   EXPECT_TRUE(IsClosed(lively, kPatience, &session));
   EXPECT_TRUE(IsClosed(silent, kSoon)) << "at the same time, or before";
@@ -176,10 +167,10 @@ TEST_F(InternodeServerTest, APeerOfTheLastVersionWithoutEpochsIsToldWhatBothSpea
   auto session = Greet({3, 3});
   ASSERT_TRUE(SendAll(old, *session));
   EXPECT_TRUE(IsClosed(old, kPatience, session.get()));
-  EXPECT_EQ(ended_, absl::FailedPreconditionError(
-                        base::StrCat(server_->endpoint().ToString(),
-                                     " speaks version 4 of the internode protocol, "
-                                     "127.62.4.2:7000 version 3")));
+  EXPECT_EQ(session->calls[0].ends.at(0), absl::FailedPreconditionError(base::StrCat(
+                                              server_->endpoint().ToString(),
+                                              " speaks version 4 of the internode protocol, "
+                                              "127.62.4.2:7000 version 3")));
 }
 
 // It takes a window of answers in its socket; the server stops all the same, and others are served.
@@ -189,18 +180,17 @@ TEST_F(InternodeServerTest, APeerThatNeverReadsHoldsNobodyUp) {
   auto session = Greet();
   ASSERT_TRUE(SendAll(deaf, *session));
   AwaitMessages(deaf, *session, 1);
-  ASSERT_TRUE(session->idle());
+  ASSERT_TRUE(session->calls[0].idle());
   for (int i = 0; i < 32; ++i) {
-    if (!session->idle()) break;
-    session->Send(MakeGrpcMessage(std::string(1 << 20, 'q'), 0));
+    if (!session->calls[0].idle()) break;
+    session->calls[0].Send(MakeGrpcMessage(std::string(1 << 20, 'q'), 0));
     if (!SendAll(deaf, *session)) break;
   }
-  messages_.clear();
   const int other = Connect();
   auto second = Greet();
   ASSERT_TRUE(SendAll(other, *second));
   AwaitMessages(other, *second, 1);
-  second->Send(MakeGrpcMessage("a batch", 0));
+  second->calls[0].Send(MakeGrpcMessage("a batch", 0));
   ASSERT_TRUE(SendAll(other, *second));
   AwaitMessages(other, *second, 2);
   Stop();

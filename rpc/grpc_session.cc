@@ -3,31 +3,47 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
-#include "absl/strings/numbers.h"
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/strings.h"
 
 namespace tholos::rpc {
 namespace {
 
-constexpr char kContentType[] = "application/grpc";
-// The first bound is for one DATA frame of ours, the second for one of the peer's.
+constexpr std::string_view kContentType = "application/grpc";
 constexpr size_t kDataFrameBytesMax = size_t{256} << 10;
-constexpr uint32_t kPeerFrameBytesMax = 1 << 20;
-constexpr uint32_t kHeaderBytesMax = 16 << 10;
-// What is kept of one header.
-constexpr size_t kHeaderValueBytesMax = 4096;
-// A message of unknown honesty: memory comes as its bytes do.
-constexpr size_t kReserveBytesMax = size_t{1} << 20;
-constexpr size_t kKeptBytesMax = size_t{64} << 10;
+constexpr size_t kFrameHeaderBytes = 9;
+// The calls' windows bound memory. This one only has to keep a long link busy.
+constexpr int32_t kConnectionWindowBytes = 16 << 20;
+// Receive() reads the clock once for so many pieces of data.
+constexpr uint32_t kChunksPerCheck = 8;
 
-nghttp2_nv Header(std::string_view name, std::string_view value) {
+using HeaderList = absl::InlinedVector<nghttp2_nv, 6>;
+
+nghttp2_nv Header(std::string_view name, std::string_view value,
+                  uint8_t flags = NGHTTP2_NV_FLAG_NONE) {
   const auto bytes = [](std::string_view text) {
     return const_cast<uint8_t*>(reinterpret_cast<const uint8_t*>(text.data()));
   };
-  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+  return {bytes(name), bytes(value), name.size(), value.size(), flags};
+}
+
+nghttp2_nv ConstantHeader(std::string_view name, std::string_view value) {
+  return Header(name, value, NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE);
+}
+
+HeaderList ResponseHeaders(std::span<const GrpcHeader> more) {
+  HeaderList headers = {ConstantHeader(":status", "200"),
+                        ConstantHeader("content-type", kContentType)};
+  for (const GrpcHeader& header : more) headers.push_back(Header(header.name, header.value));
+  return headers;
+}
+
+std::string_view View(const uint8_t* bytes, size_t size) {
+  return {reinterpret_cast<const char*>(bytes), size};
 }
 
 absl::Status Broken(int64_t error) {
@@ -35,41 +51,8 @@ absl::Status Broken(int64_t error) {
       base::StrCat("HTTP/2: ", nghttp2_strerror(static_cast<int>(error))));
 }
 
-// gRPC's encoding of a message in a header: what is not printable as %XX.
-std::string PercentEncode(std::string_view text) {
-  constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<uint8_t>(c);
-    if (byte >= 0x20 && byte < 0x7f && c != '%') {
-      out.push_back(c);
-    } else {
-      out += {'%', kHex[byte >> 4], kHex[byte & 15]};
-    }
-  }
-  return out;
-}
-
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-std::string PercentDecode(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() && HexDigit(text[i + 1]) >= 0 &&
-        HexDigit(text[i + 2]) >= 0) {
-      out.push_back(static_cast<char>(HexDigit(text[i + 1]) * 16 + HexDigit(text[i + 2])));
-      i += 2;
-    } else {
-      out.push_back(text[i]);
-    }
-  }
-  return out;
-}
+// Other errors of a submission mean that its stream is closing, which the call hears of anyway.
+void Submitted(int result) { THOLOS_CHECK(!nghttp2_is_fatal(result)) << nghttp2_strerror(result); }
 
 }  // namespace
 
@@ -77,163 +60,219 @@ std::string PercentDecode(std::string_view text) {
 struct GrpcSession::Callbacks {
   static GrpcSession& Of(void* user) { return *static_cast<GrpcSession*>(user); }
 
-  static int BeginHeaders(nghttp2_session*, const nghttp2_frame* frame, void* user) {
-    GrpcSession& self = Of(user);
-    if (self.side_ == Side::kDialled && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-      if (self.stream_ >= 0) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-      self.stream_ = frame->hd.stream_id;
-    }
-    if (frame->hd.stream_id == self.stream_) self.headers_ = {};
+  static int BeginFrame(nghttp2_session* /*session*/, const nghttp2_frame_hd* /*frame*/,
+                        void* user) {
+    --Of(user).allowance_;
     return 0;
   }
 
-  static int OnHeader(nghttp2_session*, const nghttp2_frame* frame, const uint8_t* name,
-                      size_t name_length, const uint8_t* value, size_t value_length, uint8_t,
-                      void* user) {
-    GrpcSession& self = Of(user);
-    if (frame->hd.stream_id == self.stream_) {
-      self.OnHeader({reinterpret_cast<const char*>(name), name_length},
-                    {reinterpret_cast<const char*>(value), value_length});
-    }
+  static int BeginHeaders(nghttp2_session* /*session*/, const nghttp2_frame* /*frame*/,
+                          void* user) {
+    Of(user).headers_.Clear();
     return 0;
   }
 
-  static int OnFrame(nghttp2_session*, const nghttp2_frame* frame, void* user) {
-    GrpcSession& self = Of(user);
-    if (frame->hd.stream_id != self.stream_) return 0;
-    const bool end = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    if (frame->hd.type == NGHTTP2_HEADERS) {
-      self.OnHeadersEnd(frame->headers.cat != NGHTTP2_HCAT_HEADERS, end);
-    } else if (frame->hd.type == NGHTTP2_DATA && end) {
-      self.PeerEnded(self.side_ == Side::kDialled
-                         ? absl::OkStatus()
-                         : absl::UnavailableError("the peer ended the call without a status"));
-    }
+  static int OnHeader(nghttp2_session* /*session*/, const nghttp2_frame* /*frame*/,
+                      const uint8_t* name, size_t name_size, const uint8_t* value,
+                      size_t value_size, uint8_t /*flags*/, void* user) {
+    GrpcHeaders& headers = Of(user).headers_;
+    // A list that is somewhat too long gets a status. One far beyond that is not read to its end.
+    if (headers.list_bytes() > size_t{4} * kHeaderBytesMax) return NGHTTP2_ERR_CALLBACK_FAILURE;
+    headers.Add(View(name, name_size), View(value, value_size));
     return 0;
   }
 
-  static int OnDataChunk(nghttp2_session*, uint8_t, int32_t stream, const uint8_t* data,
-                         size_t length, void* user) {
+  static int OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
     GrpcSession& self = Of(user);
-    if (stream != self.stream_) {
-      nghttp2_session_consume(self.session_, stream, length);
+    self.established_ = true;
+    const bool is_headers = frame->hd.type == NGHTTP2_HEADERS;
+    const bool ends = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+    if (!is_headers && (frame->hd.type != NGHTTP2_DATA || !ends)) return 0;
+    if (is_headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
+      self.OnRequest(frame->hd.stream_id, ends);
       return 0;
     }
-    return self.OnData({reinterpret_cast<const char*>(data), length})
-               ? 0
-               : NGHTTP2_ERR_CALLBACK_FAILURE;
-  }
-
-  static int OnStreamClose(nghttp2_session*, int32_t stream, uint32_t error, void* user) {
-    GrpcSession& self = Of(user);
-    if (stream != self.stream_) return 0;
-    self.stream_closed_ = true;
-    self.finished_ = true;
-    self.unsent_ = 0;
-    self.PeerEnded(absl::UnavailableError(
-        base::StrCat("the call was reset (", nghttp2_http2_strerror(error), ")")));
+    GrpcCall* const call = self.Find(frame->hd.stream_id);
+    if (call == nullptr) return 0;
+    if (self.side_ == Side::kDialled) {
+      if (ends) call->ReceiveEnd(absl::OkStatus());
+    } else if (is_headers) {
+      self.OnResponse(*call, frame->headers.cat == NGHTTP2_HCAT_RESPONSE, ends);
+    } else {
+      call->ReceiveEnd(FromTrailers({}));
+    }
     return 0;
   }
 
-  static ssize_t ChunkLength(nghttp2_session*, uint8_t, int32_t, int32_t connection_window,
-                             int32_t stream_window, uint32_t frame_bytes_max, void*) {
+  static int OnDataChunk(nghttp2_session* session, uint8_t /*flags*/, int32_t stream,
+                         const uint8_t* data, size_t size, void* user) {
+    GrpcSession& self = Of(user);
+    self.Earn(size);
+    Submitted(nghttp2_session_consume_connection(session, size));
+    GrpcCall* const call = self.Find(stream);
+    const size_t taken = call == nullptr ? size : call->Receive(View(data, size));
+    Submitted(nghttp2_session_consume_stream(session, stream, taken));
+    self.interrupted_ = ++self.chunks_ % kChunksPerCheck == 0 && self.owner_.ShouldYield();
+    return self.interrupted_ ? NGHTTP2_ERR_PAUSE : 0;
+  }
+
+  // A peer that is still sending when the response has ended is asked to stop (RFC 9113, 8.1).
+  static int OnFrameSent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
+    if (frame->hd.type == NGHTTP2_HEADERS && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0 &&
+        Of(user).Find(frame->hd.stream_id) != nullptr &&
+        nghttp2_session_get_stream_remote_close(session, frame->hd.stream_id) == 0) {
+      Submitted(nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
+                                          NGHTTP2_NO_ERROR));
+    }
+    return 0;
+  }
+
+  static int OnStreamClose(nghttp2_session* /*session*/, int32_t stream, uint32_t error,
+                           void* user) {
+    GrpcSession& self = Of(user);
+    GrpcCall* const call = self.Find(stream);
+    if (call == nullptr) return 0;
+    self.Close(*call, call->finished_ && error == NGHTTP2_NO_ERROR
+                          ? absl::OkStatus()
+                          : absl::UnavailableError(base::StrCat(
+                                "the call was reset (", nghttp2_http2_strerror(error), ")")));
+    return 0;
+  }
+
+  static ssize_t ChunkLength(nghttp2_session* /*session*/, uint8_t /*type*/, int32_t /*stream*/,
+                             int32_t connection_window, int32_t stream_window,
+                             uint32_t frame_bytes_max, void* /*user*/) {
     return static_cast<ssize_t>(
         std::min({static_cast<size_t>(std::max(connection_window, 1)),
                   static_cast<size_t>(std::max(stream_window, 1)),
                   static_cast<size_t>(frame_bytes_max), kDataFrameBytesMax}));
   }
 
-  static ssize_t NextChunk(nghttp2_session*, int32_t, uint8_t*, size_t length, uint32_t* flags,
-                           nghttp2_data_source*, void* user) {
-    return static_cast<ssize_t>(Of(user).NextChunk(length, flags));
+  static ssize_t NextChunk(nghttp2_session* /*session*/, int32_t stream, uint8_t* /*buffer*/,
+                           size_t size, uint32_t* flags, nghttp2_data_source* /*source*/,
+                           void* user) {
+    GrpcSession& self = Of(user);
+    GrpcCall* const call = self.producing_ = self.Find(stream);
+    if (call == nullptr || call->is_reset_) return NGHTTP2_ERR_DEFERRED;
+    if (call->idle() && std::exchange(call->wants_to_send_, false)) call->OnWritable();
+    if (call->idle()) {
+      call->is_deferred_ = true;
+      return NGHTTP2_ERR_DEFERRED;
+    }
+    *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+    if (call->finishing_ && call->unsent_ <= size) {
+      *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+      self.SubmitTrailers(*call);
+    }
+    return static_cast<ssize_t>(std::min(size, call->unsent_));
   }
 
-  static int WriteChunk(nghttp2_session*, nghttp2_frame*, const uint8_t* frame_header,
-                        size_t length, nghttp2_data_source*, void* user) {
-    return Of(user).WriteChunk(frame_header, length) ? 0 : NGHTTP2_ERR_WOULDBLOCK;
+  // It always writes the whole frame, so that nghttp2 refers to no call between two runs of Produce().
+  static int WriteChunk(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/,
+                        const uint8_t* frame_header, size_t size, nghttp2_data_source* /*source*/,
+                        void* user) {
+    GrpcSession& self = Of(user);
+    self.Earn(size);
+    self.wire_->append(View(frame_header, kFrameHeaderBytes));
+    self.producing_->Produce(size, self.wire_);
+    return self.wire_->size() < self.wire_target_ ? 0 : NGHTTP2_ERR_PAUSE;
   }
+
+  static constexpr nghttp2_data_provider kProvider = {.source = {}, .read_callback = NextChunk};
 };
 
-GrpcSession::GrpcSession(Side side, Owner& owner) : side_(side), owner_(owner) {
+GrpcSession::GrpcSession(Side side, GrpcLimits limits, Owner& owner) : side_(side), owner_(owner) {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_option* options = nullptr;
   THOLOS_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
   THOLOS_CHECK(nghttp2_option_new(&options) == 0);
+  nghttp2_session_callbacks_set_on_begin_frame_callback(callbacks, Callbacks::BeginFrame);
   nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, Callbacks::BeginHeaders);
   nghttp2_session_callbacks_set_on_header_callback(callbacks, Callbacks::OnHeader);
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, Callbacks::OnFrame);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, Callbacks::OnDataChunk);
+  nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, Callbacks::OnFrameSent);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::OnStreamClose);
   nghttp2_session_callbacks_set_data_source_read_length_callback(callbacks, Callbacks::ChunkLength);
   nghttp2_session_callbacks_set_send_data_callback(callbacks, Callbacks::WriteChunk);
   // The window opens when messages are taken, not when bytes arrive.
   nghttp2_option_set_no_auto_window_update(options, 1);
+  nghttp2_option_set_no_closed_streams(options, 1);
+  // nghttp2's own limit of 1,000 would send away a client that cancels its watches.
+  nghttp2_option_set_stream_reset_rate_limit(options, kSavedFramesMax, kSavedFramesMax / 10);
   const int error = side == Side::kDialling
                         ? nghttp2_session_client_new2(&session_, callbacks, this, options)
                         : nghttp2_session_server_new2(&session_, callbacks, this, options);
   nghttp2_session_callbacks_del(callbacks);
   nghttp2_option_del(options);
   THOLOS_CHECK(error == 0) << nghttp2_strerror(error);
-
-  const nghttp2_settings_entry settings[] = {
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kGrpcWindowBytes},
-      {NGHTTP2_SETTINGS_MAX_FRAME_SIZE, kPeerFrameBytesMax},
-      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, kHeaderBytesMax},
-      side == Side::kDialling ? nghttp2_settings_entry{NGHTTP2_SETTINGS_ENABLE_PUSH, 0}
-                              : nghttp2_settings_entry{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, 1}};
-  THOLOS_CHECK(
-      nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings, std::size(settings)) == 0);
-  THOLOS_CHECK(
-      nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kGrpcWindowBytes) == 0);
+  SetLimits(limits);
+  THOLOS_CHECK(nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0,
+                                                     kConnectionWindowBytes) == 0);
 }
 
-GrpcSession::~GrpcSession() { nghttp2_session_del(session_); }
+GrpcSession::~GrpcSession() {
+  CloseCalls(absl::UnavailableError("the connection was closed"));
+  nghttp2_session_del(session_);
+}
 
-void GrpcSession::Call(const std::string& authority) {
-  const nghttp2_nv headers[] = {
-      Header(":method", "POST"),         Header(":scheme", "http"),
-      Header(":path", kInternodeMethod), Header(":authority", authority),
-      Header("te", "trailers"),          Header("content-type", kContentType),
+void GrpcSession::SetLimits(GrpcLimits limits) {
+  const std::array<nghttp2_settings_entry, 4> settings = {{
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<uint32_t>(limits.window_bytes)},
+      {NGHTTP2_SETTINGS_MAX_FRAME_SIZE, limits.frame_bytes_max},
+      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, kHeaderBytesMax},
+      side_ == Side::kDialling
+          ? nghttp2_settings_entry{NGHTTP2_SETTINGS_ENABLE_PUSH, 0}
+          : nghttp2_settings_entry{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits.calls_max},
+  }};
+  THOLOS_CHECK(
+      nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size()) == 0);
+}
+
+void GrpcSession::Call(GrpcCall& call, std::string_view path, std::string_view authority) {
+  const std::array headers = {
+      Header(":method", "POST"),      Header(":scheme", "http"),
+      Header(":path", path),          Header(":authority", authority),
+      Header("te", "trailers"),       Header("content-type", kContentType),
       Header("user-agent", "tholos"),
   };
-  nghttp2_data_provider provider{};
-  provider.read_callback = Callbacks::NextChunk;
-  stream_ =
-      nghttp2_submit_request(session_, nullptr, headers, std::size(headers), &provider, nullptr);
-  THOLOS_CHECK(stream_ > 0) << nghttp2_strerror(stream_);
+  const int32_t stream = nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(),
+                                                &Callbacks::kProvider, &call);
+  THOLOS_CHECK(stream > 0) << nghttp2_strerror(stream);
+  call.has_headers_ = true;
+  Attach(call, stream);
 }
 
-void GrpcSession::Send(GrpcMessage message) {
-  THOLOS_CHECK(idle());
-  if (stream_closed_ || finishing_) return;
-  out_ = std::move(message);
-  unsent_ = out_.bytes();
-  // Fails where it is not deferred, or gone: both are well.
-  nghttp2_session_resume_data(session_, stream_);
+void GrpcSession::Ping() { Submitted(nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr)); }
+
+void GrpcSession::AnnounceGoAway() { Submitted(nghttp2_submit_shutdown_notice(session_)); }
+
+void GrpcSession::GoAway() {
+  Submitted(nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
+                                  nghttp2_session_get_last_proc_stream_id(session_),
+                                  NGHTTP2_NO_ERROR, nullptr, 0));
 }
 
-void GrpcSession::Finish(const absl::Status& status) {
-  if (finishing_ || finished_) return;
-  finishing_ = true;
-  end_status_ = status;
-  if (stream_ < 0 || stream_closed_) {
-    finished_ = true;
-    return;
-  }
-  nghttp2_session_resume_data(session_, stream_);
-}
+void GrpcSession::RenewAllowance() { allowance_ = std::max(allowance_, kFreeFrames); }
 
-void GrpcSession::Ping() { nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr); }
+// A piece of data pays for its own frame, for those that open, end and cancel its call, and for pings and updates of windows.
+void GrpcSession::Earn(size_t data_bytes) {
+  allowance_ = std::min(allowance_ + 8 + static_cast<int>(data_bytes / 128), kSavedFramesMax);
+}
 
 bool GrpcSession::over() const {
   return nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0;
 }
 
-absl::Status GrpcSession::Receive(std::string_view bytes) {
+absl::Status GrpcSession::Receive(std::string_view* bytes) {
+  interrupted_ = false;
   const ssize_t taken = nghttp2_session_mem_recv(
-      session_, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
-  if (!failure_.ok()) return failure_;
-  return taken < 0 ? Broken(taken) : absl::OkStatus();
+      session_, reinterpret_cast<const uint8_t*>(bytes->data()), bytes->size());
+  if (taken < 0) return Broken(taken);
+  if (allowance_ < 0)
+    Submitted(nghttp2_session_terminate_session(session_, NGHTTP2_ENHANCE_YOUR_CALM));
+  bytes->remove_prefix(interrupted_ ? static_cast<size_t>(taken) : bytes->size());
+  return absl::OkStatus();
 }
 
 absl::Status GrpcSession::Produce(std::string* wire, size_t target) {
@@ -244,187 +283,137 @@ absl::Status GrpcSession::Produce(std::string* wire, size_t target) {
     const uint8_t* bytes = nullptr;
     count = nghttp2_session_mem_send(session_, &bytes);
     if (count <= 0) break;
-    wire->append(reinterpret_cast<const char*>(bytes), static_cast<size_t>(count));
+    wire->append(View(bytes, static_cast<size_t>(count)));
   }
   wire_ = nullptr;
   return count < 0 ? Broken(count) : absl::OkStatus();
 }
 
-int64_t GrpcSession::NextChunk(size_t max, uint32_t* flags) {
-  if (unsent_ > 0) {
-    *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-    return static_cast<int64_t>(std::min(max, unsent_));
-  }
-  if (!finishing_) return NGHTTP2_ERR_DEFERRED;
-  SubmitTrailers();
-  *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-  return 0;
+GrpcCall* GrpcSession::Find(int32_t stream) const {
+  return static_cast<GrpcCall*>(nghttp2_session_get_stream_user_data(session_, stream));
 }
 
-void GrpcSession::SubmitTrailers() {
-  finished_ = true;
-  const std::string code = std::to_string(static_cast<int>(end_status_.code()));
-  const std::string message = PercentEncode(base::ToStd(end_status_.message()));
-  const nghttp2_nv trailers[] = {Header("grpc-status", code), Header("grpc-message", message)};
-  nghttp2_submit_trailer(session_, stream_, trailers, message.empty() ? 1 : 2);
+void GrpcSession::Attach(GrpcCall& call, int32_t stream) {
+  THOLOS_CHECK(call.session_ == nullptr);
+  call.session_ = this;
+  call.stream_ = stream;
+  call.index_ = static_cast<uint32_t>(calls_.size());
+  calls_.push_back(&call);
+  call.OnOpened();
 }
 
-bool GrpcSession::WriteChunk(const uint8_t* frame_header, size_t bytes) {
-  constexpr size_t kFrameHeaderBytes = 9;
-  if (wire_->size() >= wire_target_) return false;
-  wire_->append(reinterpret_cast<const char*>(frame_header), kFrameHeaderBytes);
-  size_t at = out_.bytes() - unsent_;
-  unsent_ -= bytes;
-  for (const std::string* part : {&out_.head, &out_.body, &out_.tail}) {
-    if (at >= part->size()) {
-      at -= part->size();
-      continue;
-    }
-    const size_t count = std::min(bytes, part->size() - at);
-    wire_->append(*part, at, count);
-    bytes -= count;
-    at = 0;
-  }
-  if (unsent_ == 0) out_ = {};
-  return true;
+void GrpcSession::Close(GrpcCall& call, absl::Status why) {
+  // This fails for a request that was never sent, whose events cannot come either.
+  nghttp2_session_set_stream_user_data(session_, call.stream_, nullptr);
+  THOLOS_CHECK(calls_[call.index_] == &call);
+  calls_[call.index_] = calls_.back();
+  calls_[call.index_]->index_ = call.index_;
+  calls_.pop_back();
+  call.session_ = nullptr;
+  call.unsent_ = 0;
+  call.wants_to_send_ = false;
+  std::string().swap(call.out_.body);
+  call.DropInput();
+  call.OnClosed(std::move(why));
 }
 
-void GrpcSession::OnHeader(std::string_view name, std::string_view value) {
-  std::string* to = nullptr;
-  if (name == ":method") to = &headers_.method;
-  if (name == ":path") to = &headers_.path;
-  if (name == "content-type") to = &headers_.content_type;
-  if (name == ":status") to = &headers_.http_status;
-  if (name == "grpc-status") to = &headers_.grpc_status;
-  if (name == "grpc-message") to = &headers_.grpc_message;
-  if (to != nullptr) *to = value.substr(0, kHeaderValueBytesMax);
+void GrpcSession::CloseCalls(const absl::Status& why) {
+  while (!calls_.empty()) Close(*calls_.back(), why);
 }
 
-void GrpcSession::OnHeadersEnd(bool first, bool end_of_stream) {
-  if (side_ == Side::kDialled) {
-    if (first) OnRequest();
-    if (end_of_stream) PeerEnded(absl::OkStatus());
-    return;
-  }
-  if (first && headers_.http_status != "200") {
-    PeerEnded(absl::UnavailableError(
-        base::StrCat("the peer speaks no gRPC: HTTP status ", headers_.http_status)));
-    return;
-  }
-  if (!end_of_stream) return;
-  int code = 0;
-  if (!absl::SimpleAtoi(headers_.grpc_status, &code) || code < 0 || code > 16) {
-    PeerEnded(absl::UnavailableError("the peer ended the call without a status"));
-    return;
-  }
-  PeerEnded(
-      absl::Status(static_cast<absl::StatusCode>(code), PercentDecode(headers_.grpc_message)));
+void GrpcSession::MakeDue(GrpcCall& call) {
+  if (std::exchange(call.is_due_, true)) return;
+  due_.push_back(call.stream_);
+  owner_.OnCallsDue();
 }
 
-// gRPC's rules for what is not understood.
-void GrpcSession::OnRequest() {
-  if (headers_.method != "POST" || !headers_.content_type.starts_with(kContentType)) {
-    const nghttp2_nv refusal[] = {Header(":status", "415")};
-    nghttp2_submit_response(session_, stream_, refusal, std::size(refusal), nullptr);
-    PeerEnded(absl::InvalidArgumentError("a request that is not gRPC's"));
-    return;
-  }
-  if (headers_.path != kInternodeMethod) {
-    const nghttp2_nv refusal[] = {Header(":status", "200"), Header("content-type", kContentType),
-                                  Header("grpc-status", "12"),
-                                  Header("grpc-message", "nodes know Internode/Stream only")};
-    nghttp2_submit_response(session_, stream_, refusal, std::size(refusal), nullptr);
-    PeerEnded(absl::UnimplementedError("a call of an unknown method"));
-    return;
-  }
-  const nghttp2_nv headers[] = {Header(":status", "200"), Header("content-type", kContentType)};
-  nghttp2_data_provider provider{};
-  provider.read_callback = Callbacks::NextChunk;
-  nghttp2_submit_response(session_, stream_, headers, std::size(headers), &provider);
-}
-
-bool GrpcSession::OnData(std::string_view bytes) {
-  const size_t taken = Take(bytes);
-  nghttp2_session_consume(session_, stream_, taken);
-  held_.append(bytes.substr(taken));
-  return failure_.ok();
-}
-
-absl::Status GrpcSession::Resume() {
-  paused_ = false;
-  const size_t taken = Take(std::string_view(held_).substr(held_at_));
-  nghttp2_session_consume(session_, stream_, taken);
-  held_at_ += taken;
-  // What was taken goes in large pieces: the rest is moved for it.
-  if (held_at_ == held_.size()) {
-    held_ = {};
-    held_at_ = 0;
-  } else if (held_at_ >= held_.size() / 2) {
-    held_.erase(0, held_at_);
-    held_at_ = 0;
-  }
-  return failure_;
-}
-
-// The result says how much of `bytes` was consumed, which goes on for as long as messages are taken.
-size_t GrpcSession::Take(std::string_view bytes) {
-  const size_t all = bytes.size();
-  while (!bytes.empty() && !paused_) {
-    if (unwanted_ || !failure_.ok()) return all;
-    size_t length = 0;
-    if (partial_.empty() && bytes.size() >= kGrpcPrefixBytes) {
-      if (!CheckPrefix(bytes, &length)) return all;
-      if (bytes.size() - kGrpcPrefixBytes >= length) {
-        Deliver(bytes.substr(kGrpcPrefixBytes, length));
-        bytes.remove_prefix(kGrpcPrefixBytes + length);
-        continue;
-      }
-    }
-    size_t wanted = kGrpcPrefixBytes - std::min(kGrpcPrefixBytes, partial_.size());
-    if (wanted == 0) {
-      CheckPrefix(partial_, &length);
-      wanted = kGrpcPrefixBytes + length - partial_.size();
-    }
-    const size_t count = std::min(wanted, bytes.size());
-    partial_.append(bytes.substr(0, count));
-    bytes.remove_prefix(count);
-    if (partial_.size() < kGrpcPrefixBytes) continue;
-    if (!CheckPrefix(partial_, &length)) return all;
-    if (partial_.size() < kGrpcPrefixBytes + length) {
-      partial_.reserve(std::min(kGrpcPrefixBytes + length, kReserveBytesMax));
-      continue;
-    }
-    std::string whole = std::exchange(partial_, {});
-    Deliver(std::string_view(whole).substr(kGrpcPrefixBytes));
-    if (whole.capacity() <= kKeptBytesMax) {
-      whole.clear();
-      partial_ = std::move(whole);
+void GrpcSession::RunDueCalls() {
+  if (due_.empty()) return;
+  for (const int32_t stream : std::exchange(due_, {})) {
+    GrpcCall* const call = Find(stream);
+    if (call == nullptr) continue;
+    call->is_due_ = false;
+    if (call->is_reset_) {
+      Submitted(nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream, NGHTTP2_CANCEL));
+      Close(*call, absl::CancelledError("the call was reset"));
+    } else {
+      Submitted(nghttp2_session_consume_stream(session_, stream, call->TakeHeld()));
     }
   }
-  return all - bytes.size();
 }
 
-bool GrpcSession::CheckPrefix(std::string_view bytes, size_t* length) {
-  *length = 0;
-  for (size_t i = 1; i < kGrpcPrefixBytes; ++i) {
-    *length = (*length << 8) | static_cast<uint8_t>(bytes[i]);
+// It follows gRPC's rules for what is not understood.
+void GrpcSession::OnRequest(int32_t stream, bool ends) {
+  if (headers_.Get(":method") != "POST" ||
+      !headers_.Get("content-type").starts_with(kContentType)) {
+    const nghttp2_nv refusal = ConstantHeader(":status", "415");
+    return Submitted(nghttp2_submit_response(session_, stream, &refusal, 1, nullptr));
   }
-  if (bytes[0] != 0) {
-    failure_ = absl::DataLossError("a peer sent a compressed message");
-  } else if (*length > message_bytes_max_) {
-    failure_ = absl::DataLossError(base::StrCat("a peer sent a message of ", *length,
-                                                " bytes, at most ", message_bytes_max_, " are"));
+  if (headers_.list_bytes() > kHeaderBytesMax) {
+    return SubmitStatusAlone(stream, {absl::StatusCode::kResourceExhausted,
+                                      base::StrCat("the metadata has ", headers_.list_bytes(),
+                                                   " bytes, the limit is ", kHeaderBytesMax)});
   }
-  return failure_.ok();
+  const absl::StatusOr<GrpcCall*> made = owner_.OnRequest(headers_);
+  if (!made.ok()) return SubmitStatusAlone(stream, GrpcStatus::Of(made.status()));
+  GrpcCall& call = **made;
+  if (const std::string_view name = headers_.Get("grpc-encoding");
+      !name.empty() && name != "identity") {
+    call.encoding_ = name == "gzip" || name == "deflate" ? GrpcCall::Encoding::kZlib
+                                                         : GrpcCall::Encoding::kUnknown;
+  }
+  THOLOS_CHECK(nghttp2_session_set_stream_user_data(session_, stream, &call) == 0);
+  Attach(call, stream);
+  if (ends) call.ReceiveEnd(absl::OkStatus());
 }
 
-void GrpcSession::Deliver(std::string_view message) {
-  if (!owner_.OnMessage(message)) unwanted_ = true;
+void GrpcSession::OnResponse(GrpcCall& call, bool first, bool ends) {
+  if (first && headers_.Get(":status") != "200") {
+    call.unwanted_ = true;
+    call.ReceiveEnd(absl::UnavailableError(
+        base::StrCat("the peer speaks no gRPC: HTTP status ", headers_.Get(":status"))));
+  } else if (ends) {
+    call.ReceiveEnd(FromTrailers(headers_));
+  }
 }
 
-void GrpcSession::PeerEnded(absl::Status why) {
-  unwanted_ = true;
-  if (!std::exchange(peer_ended_, true)) owner_.OnPeerEnded(std::move(why));
+void GrpcSession::SubmitHeaders(GrpcCall& call, std::span<const GrpcHeader> metadata) {
+  call.has_headers_ = true;
+  HeaderList headers = ResponseHeaders(metadata);
+  if (call.encoding_ != GrpcCall::Encoding::kIdentity)
+    headers.push_back(ConstantHeader("grpc-accept-encoding", "identity, deflate, gzip"));
+  Submitted(nghttp2_submit_response(session_, call.stream_, headers.data(), headers.size(),
+                                    &Callbacks::kProvider));
+}
+
+// Clients retry a call only if its status comes without headers before it.
+void GrpcSession::SubmitStatusAlone(int32_t stream, const GrpcStatus& status) {
+  const std::vector<GrpcHeader> trailers = ToTrailers(status);
+  const HeaderList headers = ResponseHeaders(trailers);
+  Submitted(nghttp2_submit_response(session_, stream, headers.data(), headers.size(), nullptr));
+}
+
+void GrpcSession::SubmitTrailers(GrpcCall& call) {
+  THOLOS_CHECK(!std::exchange(call.finished_, true));
+  if (!call.has_headers_ && call.encoding_ == GrpcCall::Encoding::kUnknown) SubmitHeaders(call, {});
+  if (!call.has_headers_)
+    return SubmitStatusAlone(call.stream_,
+                             call.failure_ == nullptr ? GrpcStatus() : *call.failure_);
+  if (call.failure_ == nullptr) {
+    const nghttp2_nv ok = ConstantHeader("grpc-status", "0");
+    return Submitted(nghttp2_submit_trailer(session_, call.stream_, &ok, 1));
+  }
+  const std::vector<GrpcHeader> trailers = ToTrailers(*call.failure_);
+  HeaderList list;
+  for (const GrpcHeader& trailer : trailers) list.push_back(Header(trailer.name, trailer.value));
+  Submitted(nghttp2_submit_trailer(session_, call.stream_, list.data(), list.size()));
+}
+
+void GrpcSession::OfferData(GrpcCall& call) {
+  if (!call.has_headers_) SubmitHeaders(call, {});
+  if (std::exchange(call.is_deferred_, false))
+    Submitted(nghttp2_session_resume_data(session_, call.stream_));
+  owner_.OnOutput();
 }
 
 }  // namespace tholos::rpc

@@ -1,135 +1,131 @@
-// GrpcSession: one gRPC call over one HTTP/2 connection, without the socket. Bytes go in and come
+// GrpcSession: the gRPC calls of one HTTP/2 connection, without the socket. Bytes go in and come
 // out; nothing else is touched, so tests and the fuzzer drive it alone.
 //
-//   bytes of the peer --> Receive() --> OnMessage() each, OnPeerEnded()
-//   Call(), Send(), Finish(), Ping() --> Produce() --> bytes for the peer
+//   bytes of the peer --> Receive() --> the events of the calls (grpc_call.h)
+//   their messages and statuses, Ping() --> Produce() --> bytes for the peer
 //
-// HTTP/2 itself (frames, header compression, flow control, settings, pings) is nghttp2's. The call
-// is gRPC's: a POST to kInternodeMethod whose two directions carry messages until the dialled side
-// ends it with a status in its trailers. Any gRPC peer can be on the other side.
+// HTTP/2 itself (frames, header compression, flow control, settings, pings) is nghttp2's. Any gRPC
+// peer can be on the other side, and it may be hostile. Frames that carry no data are paid for from
+// an allowance, which data fills in either direction. A peer that has used it up is sent away, so
+// floods of pings, settings, resets and empty frames all end alike.
 //
-// A connection carries one call, and lives as long as it: a second one is refused.
-//
-// Confined to one thread. Produce() and Receive() are not called from the owner's events;
-// everything else may be.
+// Confined to one thread. Produce(), Receive(), RunDueCalls() and CloseCalls() are not called from
+// events; everything else may be.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
-#include "rpc/frame.h"
-#include "rpc/grpc_wire.h"
+#include "absl/status/statusor.h"
+#include "rpc/grpc_call.h"
+#include "rpc/grpc_headers.h"
 
 struct nghttp2_session;
 
 namespace tholos::rpc {
 
-inline constexpr char kInternodeMethod[] = "/tholos.internode.v1.Internode/Stream";
-
-// A message of ours is at most one batch, which exceeds its target by at most one largest body.
-inline constexpr size_t kGrpcMessageBytesMax = kMessageBytesMax + (size_t{4} << 20);
-// What a peer may send before it hears that some of it was taken: so much is held while this side
-// takes nothing. 80 MB/s on a way of 100 ms.
-inline constexpr int32_t kGrpcWindowBytes = 8 << 20;
+// What the peer is told that it may send.
+struct GrpcLimits {
+  uint32_t calls_max = 0;    // open at a time
+  int32_t window_bytes = 0;  // of each call
+  uint32_t frame_bytes_max = 16 << 10;
+};
 
 class GrpcSession {
  public:
   enum class Side : uint8_t { kDialling, kDialled };
 
+  static constexpr uint32_t kHeaderBytesMax = 16 << 10;
+  // The allowance after RenewAllowance, and the most that a peer can save up.
+  static constexpr int kFreeFrames = 1000;
+  static constexpr int kSavedFramesMax = 100'000;
+
   class Owner {
    public:
-    // One whole message of the peer, valid during the call. False: no more are wanted.
-    virtual bool OnMessage(std::string_view message) = 0;
-    // Once: the peer sends nothing more. OK where it merely said so, else the status of its
-    // trailers, or how the call broke.
-    virtual void OnPeerEnded(absl::Status why) = 0;
+    // The peer begins a call. The result lives until its OnClosed; an error is the call's status.
+    virtual absl::StatusOr<GrpcCall*> OnRequest(const GrpcHeaders& headers) = 0;
+    // Produce() has something to do.
+    virtual void OnOutput() {}
+    // RunDueCalls() has.
+    virtual void OnCallsDue() {}
+    // Receive() is to return early.
+    virtual bool ShouldYield() { return false; }
 
    protected:
     ~Owner() = default;
   };
 
-  GrpcSession(Side side, Owner& owner);
+  GrpcSession(Side side, GrpcLimits limits, Owner& owner);
+  // Closes the calls.
   ~GrpcSession();
   GrpcSession(const GrpcSession&) = delete;
 
-  // The dialling side begins the call. `authority` is whom it dialled.
-  void Call(const std::string& authority);
-  // One at a time: until idle().
-  void Send(GrpcMessage message);
-  // What was to be sent has been produced.
-  bool idle() const { return unsent_ == 0; }
-  // The dialled side ends the call, after what is being sent.
-  void Finish(const absl::Status& status);
-  // That was produced, or the call is over anyway.
-  bool finished() const { return finished_; }
+  // The dialling side begins a call. `authority` is whom it dialled.
+  void Call(GrpcCall& call, std::string_view path, std::string_view authority);
+  // The open calls, in no order. Only the four functions above can remove one.
+  std::span<GrpcCall* const> calls() const { return calls_; }
+  void SetLimits(GrpcLimits limits);
   void Ping();
-  // The largest message that is taken from now on; at the start kGrpcMessageBytesMax.
-  void set_message_bytes_max(size_t bytes) { message_bytes_max_ = bytes; }
+  // The two steps of a graceful end: the peer is to begin no more calls, and later ones are refused.
+  void AnnounceGoAway();
+  void GoAway();
+  // The owner calls this every few seconds.
+  void RenewAllowance();
 
-  // The peer's messages are not taken any more: it may send a window and no more.
-  void Pause() { paused_ = true; }
-  // Takes what came meanwhile, and on. Calls the owner, but not from its events.
-  absl::Status Resume();
+  // Resumes and resets the calls that asked for it.
+  void RunDueCalls();
+  void CloseCalls(const absl::Status& why);
 
   // Everything below breaks the connection where it fails.
-  absl::Status Receive(std::string_view bytes);
+  // Removes what it has taken from `*bytes`. That is all, unless it is interrupted().
+  absl::Status Receive(std::string_view* bytes);
+  // Receive() has yielded, and must be called again, even without bytes.
+  bool interrupted() const { return interrupted_; }
   // Appends what is to be sent, until there are `target` bytes or nothing is left; may exceed it by
   // a frame.
   absl::Status Produce(std::string* wire, size_t target);
+  // The peer's preface has come.
+  bool established() const { return established_; }
   // Nothing will be sent or received any more.
   bool over() const;
 
  private:
+  friend class GrpcCall;
   struct Callbacks;
-  struct Headers {
-    std::string method;
-    std::string path;
-    std::string content_type;
-    std::string http_status;
-    std::string grpc_status;
-    std::string grpc_message;
-  };
 
-  void OnHeader(std::string_view name, std::string_view value);
-  void OnHeadersEnd(bool first, bool end_of_stream);
-  void OnRequest();
-  bool OnData(std::string_view bytes);
-  size_t Take(std::string_view bytes);
-  bool CheckPrefix(std::string_view bytes, size_t* length);
-  void Deliver(std::string_view message);
-  void PeerEnded(absl::Status why);
-  int64_t NextChunk(size_t max, uint32_t* flags);
-  bool WriteChunk(const uint8_t* frame_header, size_t bytes);
-  void SubmitTrailers();
+  GrpcCall* Find(int32_t stream) const;
+  void Attach(GrpcCall& call, int32_t stream);
+  void Close(GrpcCall& call, absl::Status why);
+  void OnRequest(int32_t stream, bool ends);
+  void OnResponse(GrpcCall& call, bool first, bool ends);
+  void Earn(size_t data_bytes);
+
+  // For the calls.
+  void SubmitHeaders(GrpcCall& call, std::span<const GrpcHeader> metadata);
+  void SubmitTrailers(GrpcCall& call);
+  void SubmitStatusAlone(int32_t stream, const GrpcStatus& status);
+  void OfferData(GrpcCall& call);
+  void MakeDue(GrpcCall& call);
 
   const Side side_;
   Owner& owner_;
   nghttp2_session* session_ = nullptr;
-  int32_t stream_ = -1;
-  Headers headers_;
-  absl::Status failure_;
-  bool peer_ended_ = false;
-  bool stream_closed_ = false;
-
-  // In.
-  size_t message_bytes_max_ = kGrpcMessageBytesMax;
-  bool paused_ = false;
-  bool unwanted_ = false;
-  std::string held_;     // came while paused
-  size_t held_at_ = 0;   // what is before was taken
-  std::string partial_;  // the beginning of a message
-
-  // Out.
-  GrpcMessage out_;
-  size_t unsent_ = 0;  // its last bytes
-  bool finishing_ = false;
-  bool finished_ = false;
-  absl::Status end_status_;
-  std::string* wire_ = nullptr;  // during Produce()
+  GrpcHeaders headers_;
+  std::vector<GrpcCall*> calls_;
+  std::vector<int32_t> due_;  // streams
+  int allowance_ = kFreeFrames;
+  uint32_t chunks_ = 0;
+  bool established_ = false;
+  bool interrupted_ = false;
+  // These are set during Produce().
+  std::string* wire_ = nullptr;
   size_t wire_target_ = 0;
+  GrpcCall* producing_ = nullptr;
 };
 
 }  // namespace tholos::rpc

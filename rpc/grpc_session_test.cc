@@ -2,8 +2,13 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <zlib.h>
 
+#include <functional>
+#include <random>
 #include <vector>
+
+#include "rpc/grpc_testing.h"
 
 namespace tholos::rpc {
 namespace {
@@ -11,42 +16,14 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using Side = GrpcSession::Side;
+namespace raw = raw_http2;
 
-// One end, with all that happens to it.
-class End final : public GrpcSession::Owner {
- public:
-  explicit End(Side side) : session(side, *this) {}
-
-  bool OnMessage(std::string_view message) override {
-    messages.emplace_back(message);
-    if (pause_after > 0 && messages.size() == pause_after) session.Pause();
-    return wants;
-  }
-  void OnPeerEnded(absl::Status why) override { ends.push_back(std::move(why)); }
-
-  std::string Take(size_t target = 1 << 20) {
-    std::string wire;
-    EXPECT_TRUE(session.Produce(&wire, target).ok());
-    return wire;
-  }
-  absl::Status Give(std::string_view bytes, size_t at_once) {
-    for (; !bytes.empty(); bytes.remove_prefix(std::min(at_once, bytes.size()))) {
-      const absl::Status status = session.Receive(bytes.substr(0, at_once));
-      if (!status.ok()) return status;
-    }
-    return absl::OkStatus();
-  }
-
-  std::vector<std::string> messages;
-  std::vector<absl::Status> ends;
-  bool wants = true;
-  size_t pause_after = 0;
-  GrpcSession session;
-};
+constexpr GrpcLimits kManyCalls = {.calls_max = 20'000, .window_bytes = 1 << 20};
 
 struct Pair {
-  explicit Pair(size_t at_once = 1 << 20) : at_once(at_once) {
-    client.session.Call("127.0.0.1:7000");
+  explicit Pair(size_t at_once = 1 << 20, GrpcLimits limits = kInternodeLimits)
+      : at_once(at_once), client(Side::kDialling, limits), server(Side::kDialled, limits) {
+    client.Call();
     Settle();
   }
   // Until both have nothing more to say.
@@ -59,142 +36,298 @@ struct Pair {
       more = !there.empty() || !back.empty();
     }
   }
-  void Send(End& from, std::string bytes) {
-    from.session.Send(MakeGrpcMessage(std::move(bytes)));
+  void Send(RecordedCall& from, std::string bytes) {
+    from.Send(MakeGrpcMessage(std::move(bytes)));
     Settle();
   }
+  // The two ends of the first call.
+  RecordedCall& asking() { return client.calls.at(0); }
+  RecordedCall& asked() { return server.calls.at(0); }
+
   const size_t at_once;
-  End client{Side::kDialling};
-  End server{Side::kDialled};
+  RecordedSession client;
+  RecordedSession server;
 };
 
 TEST(GrpcSession, CarriesMessagesBothWaysHoweverTheyAreCut) {
   for (const size_t at_once : {1, 7, 1000, 1 << 20}) {
     Pair pair(at_once);
-    pair.Send(pair.client, "a question");
-    pair.Send(pair.client, "");
-    pair.Send(pair.server, "an answer");
+    pair.Send(pair.asking(), "a question");
+    pair.Send(pair.asking(), "");
+    pair.Send(pair.asked(), "an answer");
     const std::string large(at_once < 1000 ? 50'000 : 20 << 20, 'l');
-    pair.Send(pair.client, large);
-    EXPECT_TRUE(pair.client.session.idle());
-    ASSERT_EQ(pair.server.messages.size(), 3u);
-    EXPECT_EQ(pair.server.messages[0], "a question");
-    EXPECT_EQ(pair.server.messages[1], "");
-    EXPECT_TRUE(pair.server.messages[2] == large);
-    EXPECT_THAT(pair.client.messages, ElementsAre("an answer"));
-    EXPECT_THAT(pair.client.ends, IsEmpty());
-    EXPECT_THAT(pair.server.ends, IsEmpty());
+    pair.Send(pair.asking(), large);
+    EXPECT_TRUE(pair.asking().idle());
+    EXPECT_TRUE(pair.asked().messages == (std::vector<std::string>{"a question", "", large}));
+    EXPECT_LE(pair.asked().most_buffered, large.size() + 16);
+    EXPECT_EQ(pair.asked().buffered, 0u);
+    EXPECT_THAT(pair.asking().messages, ElementsAre("an answer"));
+    EXPECT_THAT(pair.asking().ends, IsEmpty());
+    EXPECT_THAT(pair.asked().ends, IsEmpty());
   }
 }
 
 TEST(GrpcSession, TheStatusOfTheEndArrives) {
-  Pair pair;
-  pair.Send(pair.client, "x");
-  pair.server.session.Finish(absl::DataLossError("100 %41 \"wrong\"\nand \xc3\xa9"));
-  pair.Settle();
-  EXPECT_TRUE(pair.server.session.finished());
-  EXPECT_THAT(pair.client.ends,
-              ElementsAre(absl::DataLossError("100 %41 \"wrong\"\nand \xc3\xa9")));
+  for (const bool has_answered : {false, true}) {
+    Pair pair;
+    pair.Send(has_answered ? pair.asked() : pair.asking(), "x");
+    const absl::Status status = absl::DataLossError(" 100 %41 \"wrong\"\nand \xc3\xa9 ");
+    pair.asked().Finish(GrpcStatus::Of(status));
+    pair.Settle();
+    EXPECT_EQ(pair.asked().closed, absl::OkStatus());
+    EXPECT_THAT(pair.asking().ends, ElementsAre(status));
+  }
 }
 
 TEST(GrpcSession, TheEndComesAfterWhatIsBeingSent) {
   Pair pair;
-  pair.server.session.Send(MakeGrpcMessage(std::string(100'000, 'x')));
-  pair.server.session.Finish(absl::OkStatus());
+  pair.asked().Send(MakeGrpcMessage(std::string(100'000, 'x')));
+  pair.asked().Finish({});
   pair.Settle();
-  ASSERT_EQ(pair.client.messages.size(), 1u);
-  EXPECT_EQ(pair.client.messages[0].size(), 100'000u);
-  EXPECT_THAT(pair.client.ends, ElementsAre(absl::OkStatus()));
+  ASSERT_EQ(pair.asking().messages.size(), 1u);
+  EXPECT_EQ(pair.asking().messages[0].size(), 100'000u);
+  EXPECT_THAT(pair.asking().ends, ElementsAre(absl::OkStatus()));
 }
 
-TEST(GrpcSession, WhoIsPausedHoldsAWindow) {
-  Pair pair;
-  pair.server.pause_after = 1;
-  const std::string message(1 << 20, 'm');
-  int sent = 0;
-  while (pair.client.session.idle() && sent < 100) {
-    pair.Send(pair.client, message);
-    ++sent;
-  }
-  // One was taken, of which the peer may not have heard.
-  EXPECT_GE(sent, kGrpcWindowBytes >> 20);
-  EXPECT_LE(sent, 1 + (kGrpcWindowBytes >> 20));
-  EXPECT_EQ(pair.server.messages.size(), 1u);
-  pair.server.pause_after = 0;
-  EXPECT_TRUE(pair.server.session.Resume().ok());
+TEST(GrpcSession, AStatusNeedsNoWindow) {
+  Pair pair(1 << 20, kManyCalls);
+  pair.asking().Pause();
+  pair.Send(pair.asked(), std::string(kManyCalls.window_bytes - kGrpcPrefixBytes, 'w'));
+  ASSERT_TRUE(pair.asked().idle());
+  pair.asked().Finish({absl::StatusCode::kAborted});
   pair.Settle();
-  EXPECT_TRUE(pair.client.session.idle());
-  EXPECT_EQ(pair.server.messages.size(), static_cast<size_t>(sent));
-  for (const std::string& got : pair.server.messages) EXPECT_TRUE(got == message);
+  EXPECT_THAT(pair.asking().ends, ElementsAre(absl::AbortedError("")));
+}
+
+TEST(GrpcSession, APausedCallHoldsAWindowAndStopsNoOther) {
+  Pair pair(1 << 20, kManyCalls);
+  pair.asked().pause_after = 1;
+  const std::string message(1 << 17, 'm');
+  size_t sent = 0;
+  for (; pair.asking().idle() && sent < 100; ++sent) pair.Send(pair.asking(), message);
+  // One was taken, of which the peer may not have heard.
+  EXPECT_THAT(sent, testing::AnyOf(8, 9));
+  EXPECT_EQ(pair.asked().messages.size(), 1u);
+  EXPECT_GE(pair.asked().buffered, 7u << 17);
+  RecordedCall& other = pair.client.Call();
+  for (int i = 0; i < 200; ++i) pair.Send(other, message);
+  EXPECT_EQ(pair.server.calls.at(1).messages.size(), 200u);
+  pair.asked().Resume();
+  pair.Settle();
+  EXPECT_TRUE(pair.asking().idle());
+  EXPECT_TRUE(pair.asked().messages == std::vector(sent, message));
+}
+
+TEST(GrpcSession, ManyCallsKeepTheirMessagesApart) {
+  std::mt19937 random(1);
+  Pair pair(997, kManyCalls);
+  pair.server.yields = true;
+  std::vector<std::vector<std::string>> sent(50);
+  while (pair.client.calls.size() < sent.size()) pair.client.Call();
+  pair.Settle();
+  for (int step = 0; step < 3000; ++step) {
+    const size_t i = random() % sent.size();
+    if (random() % 4 == 0) {
+      random() % 2 == 0 ? pair.server.calls[i].Pause() : pair.server.calls[i].Resume();
+    } else if (pair.client.calls[i].idle()) {
+      sent[i].emplace_back(random() % (random() % 20 == 0 ? 100'000 : 50), static_cast<char>(step));
+      pair.client.calls[i].Send(MakeGrpcMessage(sent[i].back()));
+    }
+    if (random() % 10 == 0) pair.Settle();
+  }
+  for (RecordedCall& call : pair.server.calls) call.Resume();
+  pair.Settle();
+  for (size_t i = 0; i < sent.size(); ++i)
+    EXPECT_TRUE(pair.server.calls[i].messages == sent[i]) << i;
+}
+
+TEST(GrpcSession, TheEndOfAPausedCallFollowsItsMessages) {
+  RecordedSession server(Side::kDialled);
+  ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(1)).ok());
+  RecordedCall& call = server.calls.at(0);
+  call.pause_after = 1;
+  ASSERT_TRUE(
+      server.Give(raw::Frame(raw::kData, 1, raw::Message("a") + raw::Message("b"), raw::kEndStream))
+          .ok());
+  EXPECT_THAT(call.ends, IsEmpty());
+  call.Resume();
+  server.Take();
+  EXPECT_THAT(call.messages, ElementsAre("a", "b"));
+  EXPECT_THAT(call.ends, ElementsAre(absl::OkStatus()));
+}
+
+TEST(GrpcSession, AResetCallIsClosedAlthoughItsPeerReadsNothing) {
+  Pair pair(1 << 20, kManyCalls);
+  pair.asking().Pause();
+  pair.Send(pair.asked(), std::string(5 << 20, 'r'));
+  ASSERT_TRUE(pair.asked().awaits_reader());
+  pair.asked().Reset();
+  pair.server.session.RunDueCalls();
+  EXPECT_TRUE(pair.asked().closed.has_value());
+  pair.Settle();
+  EXPECT_EQ(pair.asking().closed, absl::UnavailableError("the call was reset (CANCEL)"));
 }
 
 TEST(GrpcSession, ProducesNoMoreThanIsAskedForAndAFrame) {
   Pair pair;
-  pair.client.session.Send(MakeGrpcMessage(std::string(5 << 20, 'p')));
+  pair.asking().Send(MakeGrpcMessage(std::string(5 << 20, 'p')));
   for (int i = 0; i < 3; ++i) EXPECT_LT(pair.client.Take(100'000).size(), 400'000u);
 }
 
 TEST(GrpcSession, NothingIsDeliveredThatIsNotWanted) {
   Pair pair;
-  pair.server.wants = false;
-  for (int i = 0; i < 20; ++i) pair.Send(pair.client, std::string(1 << 20, 'u'));
-  EXPECT_EQ(pair.server.messages.size(), 1u);
-  EXPECT_TRUE(pair.client.session.idle()) << "what is not wanted must not fill the window";
+  pair.asked().wants = false;
+  for (int i = 0; i < 20; ++i) pair.Send(pair.asking(), std::string(1 << 20, 'u'));
+  EXPECT_EQ(pair.asked().messages.size(), 1u);
+  EXPECT_TRUE(pair.asking().idle()) << "what is not wanted must not fill the window";
 }
 
-// The bytes of its first HEADERS frame, as one of another stream.
-std::string HeadersFrame(std::string_view wire, char stream) {
-  constexpr size_t kPreface = 24, kHeader = 9;
-  for (size_t at = kPreface; at + kHeader <= wire.size();) {
-    const size_t length = static_cast<uint8_t>(wire[at]) << 16 |
-                          static_cast<uint8_t>(wire[at + 1]) << 8 |
-                          static_cast<uint8_t>(wire[at + 2]);
-    if (wire[at + 3] == 1) {
-      std::string frame(wire.substr(at, kHeader + length));
-      frame[8] = stream;
-      return frame;
-    }
-    at += kHeader + length;
-  }
-  return "";
-}
-
-TEST(GrpcSession, ASecondCallIsRefused) {
-  End client(Side::kDialling), server(Side::kDialled);
-  client.session.Call("127.0.0.1:7000");
-  const std::string wire = client.Take();
-  ASSERT_TRUE(server.Give(wire, 1000).ok());
+TEST(GrpcSession, ACallBeyondTheLimitIsRefused) {
+  RecordedSession server(Side::kDialled);
+  ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(1)).ok());
   server.Take();
-  const std::string second = HeadersFrame(wire, 3);
-  ASSERT_FALSE(second.empty());
-  ASSERT_TRUE(server.Give(second, 1000).ok());
-  // RST_STREAM, REFUSED_STREAM.
-  EXPECT_EQ(server.Take(), std::string("\0\0\4\3\0\0\0\0\3\0\0\0\7", 13));
-  client.session.Send(MakeGrpcMessage("the first one"));
-  ASSERT_TRUE(server.Give(client.Take(), 1000).ok());
-  EXPECT_THAT(server.messages, ElementsAre("the first one"));
-  EXPECT_THAT(server.ends, IsEmpty());
+  ASSERT_TRUE(server.Give(raw::Request(3)).ok());
+  constexpr uint32_t kRefusedStream = 7;
+  EXPECT_EQ(server.Take(), raw::Frame(raw::kReset, 3, raw::BigEndian(kRefusedStream)));
+  ASSERT_TRUE(server.Give(raw::Frame(raw::kData, 1, raw::Message("the first one"))).ok());
+  ASSERT_EQ(server.calls.size(), 1u);
+  EXPECT_THAT(server.calls[0].messages, ElementsAre("the first one"));
 }
 
-// A message's prefix that lies.
+std::string Compressed(std::string_view plain, bool gzip) {
+  z_stream zlib{};
+  EXPECT_EQ(deflateInit2(&zlib, 6, Z_DEFLATED, MAX_WBITS + (gzip ? 16 : 0), 8, Z_DEFAULT_STRATEGY),
+            Z_OK);
+  std::string out(deflateBound(&zlib, plain.size()), '\0');
+  zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(plain.data()));
+  zlib.avail_in = plain.size();
+  zlib.next_out = reinterpret_cast<Bytef*>(out.data());
+  zlib.avail_out = out.size();
+  EXPECT_EQ(deflate(&zlib, Z_FINISH), Z_STREAM_END);
+  deflateEnd(&zlib);
+  return out.substr(0, zlib.total_out);
+}
+
+// A server that has received `data` in a call of that encoding, and then the call's end.
+std::unique_ptr<RecordedSession> AfterData(const std::string& encoding, std::string_view data,
+                                           size_t at_once = 1 << 20) {
+  auto server = std::make_unique<RecordedSession>(Side::kDialled);
+  server->message_bytes_max = 1 << 20;
+  server->yields = true;
+  EXPECT_TRUE(server->Give(raw::Preface()).ok());
+  server->Take();
+  EXPECT_TRUE(server
+                  ->Give(raw::Frame(raw::kSettings, 0, "", /*flags=*/1) +
+                             raw::Request(1, {{"grpc-encoding", encoding}}) +
+                             raw::Frame(raw::kData, 1, data, raw::kEndStream),
+                         at_once)
+                  .ok());
+  for (int i = 0; i < 100; ++i) server->Take();
+  return server;
+}
+
+TEST(GrpcSession, InflatesMessagesHoweverTheyAreCut) {
+  std::mt19937 random(2);
+  std::vector<std::string> plain = {"", "short", std::string(1 << 20, 'z'),
+                                    std::string(64 << 10, 'y'), ""};
+  while (plain.back().size() < 100'000) plain.back() += std::to_string(random());
+  for (const bool gzip : {false, true}) {
+    std::string data;
+    for (const std::string& each : plain) data += raw::Message(Compressed(each, gzip), true);
+    for (const size_t at_once : {1, 13, 1 << 20}) {
+      const auto server = AfterData(gzip ? "gzip" : "deflate", data, at_once);
+      EXPECT_TRUE(server->calls.at(0).messages == plain) << at_once;
+      EXPECT_THAT(server->calls[0].ends, ElementsAre(absl::OkStatus()));
+    }
+  }
+}
+
 TEST(GrpcSession, MessagesThatCannotBeAreRefused) {
-  const auto refusal = [](std::string prefix) {
-    Pair pair;
-    pair.client.session.Send({std::move(prefix), "body", ""});
-    return pair.server.Give(pair.client.Take(), 1 << 20);
+  using enum absl::StatusCode;
+  const auto refusal = [](const std::string& encoding, std::string_view data) {
+    const auto server = AfterData(encoding, data);
+    const RecordedCall& call = server->calls.at(0);
+    EXPECT_EQ(call.messages.size(), call.malformed.ok() ? 1 : 0);
+    EXPECT_LT(call.most_buffered, 2u << 20);
+    EXPECT_EQ(call.buffered, 0u);
+    return call.malformed.code();
   };
-  EXPECT_TRUE(refusal(std::string("\0\0\0\0\x04", 5)).ok());
-  EXPECT_EQ(refusal(std::string("\1\0\0\0\x04", 5)).code(), absl::StatusCode::kDataLoss);
-  EXPECT_EQ(refusal(std::string("\0\xff\0\0\x04", 5)).code(), absl::StatusCode::kDataLoss);
+  const std::string packed = Compressed("body", true);
+  EXPECT_EQ(refusal("snappy", raw::Message("body")), kOk);
+  EXPECT_EQ(refusal("snappy", raw::Message(packed, true)), kUnimplemented);
+  EXPECT_EQ(refusal("identity", raw::Message(packed, true)), kInternal);
+  EXPECT_EQ(refusal("gzip", raw::Message("body", true)), kInternal);
+  EXPECT_EQ(refusal("gzip", raw::Message("", true)), kInternal);
+  EXPECT_EQ(refusal("gzip", raw::Message(packed.substr(0, packed.size() - 1), true)), kInternal);
+  EXPECT_EQ(refusal("gzip", raw::Message(packed + "more", true)), kInternal);
+  EXPECT_EQ(refusal("gzip", raw::Message(Compressed(std::string(50 << 20, 'b'), true), true)),
+            kResourceExhausted);
+  EXPECT_EQ(refusal("identity", std::string("\0\xff\0\0\4body", 9)), kResourceExhausted);
+  EXPECT_EQ(refusal("identity", raw::Message("body").substr(0, 7)), kInternal);
+}
+
+TEST(GrpcSession, ALengthAloneTakesLittleMemory) {
+  RecordedSession server(Side::kDialled);
+  ASSERT_TRUE(server
+                  .Give(raw::Preface() + raw::Request(1) +
+                        raw::Frame(raw::kData, 1, '\0' + raw::BigEndian(16 << 20) + "some"))
+                  .ok());
+  EXPECT_THAT(server.calls.at(0).buffered, testing::AllOf(testing::Gt(0), testing::Lt(20'000)));
+  EXPECT_TRUE(server.calls[0].awaits_writer());
+}
+
+TEST(GrpcSession, FloodsOfFramesWithoutDataEndTheSession) {
+  const std::vector<std::function<std::string(uint32_t)>> floods = {
+      [](uint32_t) { return raw::Frame(raw::kPing, 0, "12345678"); },
+      [](uint32_t) { return raw::Frame(raw::kSettings, 0, ""); },
+      [](uint32_t) { return raw::Frame(raw::kData, 1, ""); },
+      [](uint32_t) { return raw::Frame(raw::kWindowUpdate, 0, raw::BigEndian(1)); },
+      [](uint32_t stream) { return raw::Frame(raw::kPriority, stream, raw::BigEndian(0) + '\1'); },
+      [](uint32_t stream) { return raw::Request(stream); },
+      [](uint32_t stream) {
+        return raw::Request(stream) + raw::Frame(raw::kReset, stream, raw::BigEndian(8));
+      },
+  };
+  for (size_t kind = 0; kind < floods.size(); ++kind) {
+    RecordedSession server(Side::kDialled, kManyCalls);
+    ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(1)).ok());
+    std::string last;
+    int sent = 0;
+    for (; !server.session.over() && sent <= GrpcSession::kFreeFrames; ++sent) {
+      ASSERT_TRUE(server.Give(floods[kind](3 + (2 * sent))).ok());
+      last = server.Take();
+    }
+    EXPECT_TRUE(server.session.over()) << kind;
+    EXPECT_GT(sent, GrpcSession::kFreeFrames / 3) << kind;
+    constexpr uint32_t kEnhanceYourCalm = 11;
+    EXPECT_TRUE(last.ends_with(raw::BigEndian(kEnhanceYourCalm))) << kind;
+  }
+}
+
+TEST(GrpcSession, AClientMayCancelAllItsCalls) {
+  Pair pair(1 << 20, kManyCalls);
+  for (uint32_t i = 1; i < kManyCalls.calls_max; ++i) pair.Send(pair.client.Call(), "watch");
+  for (RecordedCall& call : pair.client.calls) call.Reset();
+  pair.Settle();
+  EXPECT_THAT(pair.server.session.calls(), IsEmpty());
+  pair.Send(pair.client.Call(), "again");
+  EXPECT_THAT(pair.server.calls.back().messages, ElementsAre("again"));
+}
+
+TEST(GrpcSession, LongMetadataIsRefused) {
+  RecordedSession server(Side::kDialled, kManyCalls);
+  const std::vector<GrpcHeader> many(600, {"a", "b"});
+  ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(1, many) + raw::Request(3)).ok());
+  EXPECT_EQ(server.calls.size(), 1u);
+  EXPECT_FALSE(server.Give(raw::Request(5, std::vector<GrpcHeader>(3000, {"a", "b"}))).ok());
 }
 
 TEST(GrpcSession, WhatIsNoHttp2IsRefused) {
-  End server(Side::kDialled);
-  EXPECT_FALSE(server.Give("GET / HTTP/1.1\r\nHost: x\r\n\r\n", 1000).ok());
-  End client(Side::kDialling);
-  client.session.Call("x:1");
+  EXPECT_FALSE(RecordedSession(Side::kDialled).Give("GET / HTTP/1.1\r\nHost: x\r\n\r\n").ok());
+  RecordedSession client(Side::kDialling);
+  client.Call();
   client.Take();
-  absl::Status status = client.Give("HTTP/1.1 400 Bad Request\r\n\r\n", 1000);
+  const absl::Status status = client.Give("HTTP/1.1 400 Bad Request\r\n\r\n");
   client.Take();
   EXPECT_TRUE(!status.ok() || client.session.over());
 }
@@ -202,31 +335,39 @@ TEST(GrpcSession, WhatIsNoHttp2IsRefused) {
 // Every byte of a conversation changed in turn: errors, or other bytes in the message, but nothing
 // worse.
 TEST(GrpcSession, AnyByteMayBeWrong) {
-  std::string there;
-  {
-    End client(Side::kDialling), server(Side::kDialled);
-    client.session.Call("127.0.0.1:7000");
-    client.session.Send(MakeGrpcMessage("a question"));
-    there = client.Take();
-  }
+  RecordedSession client(Side::kDialling);
+  client.Call().Send(MakeGrpcMessage("a question"));
+  const std::string there = client.Take();
   constexpr size_t kPreface = 24;
   for (size_t at = 0; at < there.size(); ++at) {
     for (const int flip : {1, 0x80, 0xff}) {
       std::string wrong = there;
       wrong[at] = static_cast<char>(wrong[at] ^ flip);
-      End server(Side::kDialled);
-      const bool taken = server.Give(wrong, 1000).ok();
+      RecordedSession server(Side::kDialled);
+      const bool taken = server.Give(wrong).ok();
       EXPECT_FALSE(taken && at < kPreface) << at;
-      EXPECT_LE(server.messages.size(), 1u) << at;
+      if (!taken || server.calls.empty()) continue;
+      RecordedCall& call = server.calls[0];
+      EXPECT_LE(call.messages.size(), 1u) << at;
       if (at < there.size() - 10) {
-        EXPECT_TRUE(server.messages.empty() || server.messages[0] == "a question") << at;
+        EXPECT_TRUE(call.messages.empty() || call.messages[0] == "a question") << at;
       }
-      if (!taken) continue;
-      server.session.Send(MakeGrpcMessage("an answer"));
-      server.session.Finish(absl::OkStatus());
+      call.Send(MakeGrpcMessage("an answer"));
+      call.Finish({});
       server.Take();
     }
   }
+}
+
+TEST(GrpcHeaders, TimeoutsHaveANumberAndAUnit) {
+  EXPECT_EQ(ParseGrpcTimeout("99999999H"), absl::Hours(99'999'999));
+  EXPECT_EQ(ParseGrpcTimeout("2M"), absl::Minutes(2));
+  EXPECT_EQ(ParseGrpcTimeout("3S"), absl::Seconds(3));
+  EXPECT_EQ(ParseGrpcTimeout("4m"), absl::Milliseconds(4));
+  EXPECT_EQ(ParseGrpcTimeout("5u"), absl::Microseconds(5));
+  EXPECT_EQ(ParseGrpcTimeout("0n"), absl::ZeroDuration());
+  for (const char* wrong : {"", "S", "5", "-5S", "5s", "5 S", "99999999999S"})
+    EXPECT_EQ(ParseGrpcTimeout(wrong), std::nullopt) << wrong;
 }
 
 }  // namespace

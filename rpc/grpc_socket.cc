@@ -10,6 +10,7 @@
 
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/check.h"
 #include "base/strings.h"
 
@@ -19,12 +20,9 @@ namespace {
 constexpr size_t kWireBytes = size_t{256} << 10;
 constexpr size_t kReadBytes = size_t{128} << 10;
 // What one connection may take of a turn of its loop.
-constexpr size_t kReadBytesPerTurn = size_t{256} << 10;
+constexpr int kReadsPerTurn = 2;
 
-constexpr int kTicksToPing = 2;
-constexpr int kTicksToGiveUp = 4;
-constexpr int kTicksToGreet = 5;
-// For a peer to take the status of a call that was ended.
+// For a peer to take the last bytes of a socket that ends.
 constexpr int kTicksToLinger = 2;
 
 // One a thread: what is read is used before anything else is read.
@@ -44,12 +42,13 @@ constexpr size_t kPlainBytes = size_t{32} << 10;
 
 }  // namespace
 
-GrpcSocket::GrpcSocket(GrpcSession::Side side, int fd, Owner& owner, SocketTls tls)
+GrpcSocket::GrpcSocket(GrpcSession::Side side, GrpcLimits limits, int fd, Owner& owner,
+                       SocketTls tls)
     : owner_(owner),
       loop_(*base::RealLoop::CurrentOrNull()),
       fd_(fd),
       watch_(std::make_unique<base::FdWatch>(loop_, fd, *this)),
-      session_(side, *this),
+      session_(side, limits, *this),
       dialling_(side == GrpcSession::Side::kDialling),
       tls_options_(std::move(tls)) {
   if (dialling_) {
@@ -64,39 +63,31 @@ GrpcSocket::GrpcSocket(GrpcSession::Side side, int fd, Owner& owner, SocketTls t
 
 GrpcSocket::~GrpcSocket() { THOLOS_CHECK(fd_ < 0) << "a connection was dropped unclosed"; }
 
-std::string GrpcSocket::PeerHost() const {
+base::Endpoint GrpcSocket::Peer() const {
   sockaddr_storage address{};
   socklen_t length = sizeof(address);
   char text[INET6_ADDRSTRLEN] = "?";
-  if (getpeername(fd_, reinterpret_cast<sockaddr*>(&address), &length) == 0) {
-    const void* const bytes =
-        address.ss_family == AF_INET
-            ? static_cast<const void*>(&reinterpret_cast<const sockaddr_in*>(&address)->sin_addr)
-            : &reinterpret_cast<const sockaddr_in6*>(&address)->sin6_addr;
-    inet_ntop(address.ss_family, bytes, text, sizeof(text));
+  const auto* const v4 = reinterpret_cast<const sockaddr_in*>(&address);
+  const auto* const v6 = reinterpret_cast<const sockaddr_in6*>(&address);
+  if (getpeername(fd_, reinterpret_cast<sockaddr*>(&address), &length) != 0) return {text, 0};
+  if (address.ss_family == AF_INET) {
+    inet_ntop(AF_INET, &v4->sin_addr, text, sizeof(text));
+  } else if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
+    inet_ntop(AF_INET, &v6->sin6_addr.s6_addr[12], text, sizeof(text));
+  } else {
+    inet_ntop(address.ss_family, &v6->sin6_addr, text, sizeof(text));
   }
-  return text;
+  // Both families have the port at the same offset.
+  return {text, ntohs(v4->sin_port)};
 }
 
-void GrpcSocket::Call(const std::string& authority) { session_.Call(authority); }
-
-void GrpcSocket::Write(GrpcMessage message) {
-  THOLOS_CHECK(!writing_);
-  writing_ = true;
-  session_.Send(std::move(message));
+void GrpcSocket::Poll() {
+  readable_ = true;
   Turn();
 }
 
-void GrpcSocket::Finish(const absl::Status& status) {
-  if (std::exchange(finishing_, true)) return;
-  ticks_ = 0;
-  session_.Finish(status);
-  Turn();
-}
-
-void GrpcSocket::Resume() {
-  resume_ = true;
-  Turn();
+void GrpcSocket::End() {
+  if (!std::exchange(ending_, true)) OnOutput();
 }
 
 void GrpcSocket::Close(absl::Status why) {
@@ -112,25 +103,44 @@ void GrpcSocket::OnFdReady(base::FdReadiness ready) {
   if (ready.writable) write_blocked_ = false;
   if (ready.readable) readable_ = true;
   if (ready.ended) peer_ended_ = true;
+  if (!work_owner_.has_value()) return Turn();
+  // Only work that nothing else waits for runs at once, and this object may be gone afterwards.
+  if (!turn_posted_ && !loop_.scheduler()->TryRunNow(*work_owner_, [this] { Turn(); })) PostTurn();
+}
+
+void GrpcSocket::OnOutput() {
+  if (busy_ || fd_ < 0) return;
+  if (!work_owner_.has_value()) return Turn();
+  if (std::exchange(output_posted_, true)) return;
+  loop_.Post([self = shared_from_this()] {
+    self->output_posted_ = false;
+    self->Turn(Scope::kOutput);
+  });
+}
+
+void GrpcSocket::OnCallsDue() {
+  calls_due_ = true;
+  if (busy_ || work_owner_.has_value()) return PostTurn();
   Turn();
 }
 
-bool GrpcSocket::OnMessage(std::string_view message) {
-  greeted_ = true;
-  return !broken_ && owner_.OnMessage(message);
+void GrpcSocket::PostTurn() {
+  if (std::exchange(turn_posted_, true)) return;
+  loop_.PostFor(work_owner_.value_or(base::WorkOwner()), [self = shared_from_this()] {
+    self->turn_posted_ = false;
+    self->Turn();
+  });
 }
 
-void GrpcSocket::Turn() {
+void GrpcSocket::Turn(Scope scope) {
   if (busy_ || fd_ < 0) return;
   const std::shared_ptr<GrpcSocket> self = shared_from_this();
   busy_ = true;
-  do {
-    if (!broken_ && std::exchange(resume_, false)) {
-      if (absl::Status status = session_.Resume(); !status.ok()) Break(std::move(status));
-    }
+  if (scope == Scope::kAll && !broken_) {
+    if (std::exchange(calls_due_, false)) session_.RunDueCalls();
     Read();
-  } while (resume_ && !broken_);
-  Flush();
+  }
+  Write(scope);
   if (broken_) {
     // An alert, if there is one: the peer's log then has the reason too.
     if (tls_ != nullptr && !refusing_) {
@@ -140,35 +150,38 @@ void GrpcSocket::Turn() {
     tick_.Cancel();
     watch_.reset();
     close(std::exchange(fd_, -1));
-    if (std::exchange(writing_, false)) owner_.OnWritten(false);
+    session_.CloseCalls(why_);
     owner_.OnClosed(why_);
   }
   busy_ = false;
 }
 
 void GrpcSocket::Read() {
-  char* const buffer = ReadBuffer();
-  for (size_t taken = 0; readable_ && !broken_;) {
-    if (taken >= kReadBytesPerTurn) {
-      loop_.Post([self = shared_from_this()] { self->Turn(); });
-      return;
-    }
-    const ssize_t count = recv(fd_, buffer, kReadBytes, MSG_DONTWAIT);
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
-      readable_ = false;
-      return;
-    }
-    if (count < 0) return Break(Ended(SocketError("receiving", errno)));
-    if (count == 0) return Break(Ended(absl::UnavailableError("the peer closed the connection")));
-    // A short count emptied the socket; what comes later is told, but not an end that was told.
-    if (static_cast<size_t>(count) < kReadBytes && !peer_ended_) readable_ = false;
-    silent_ticks_ = 0;
-    taken += static_cast<size_t>(count);
-    if (refusing_) continue;
-    absl::Status status = Take({buffer, static_cast<size_t>(count)});
-    if (!status.ok()) return Break(std::move(status));
+  if (session_.interrupted() && !Feed(std::exchange(unread_, {}))) return;
+  if (openable_ && !Open()) return;
+  for (int reads = 0; readable_ && !broken_; ++reads) {
+    if (reads == kReadsPerTurn || (reads > 0 && ShouldYield())) return PostTurn();
+    if (!Receive()) return;
   }
+}
+
+bool GrpcSocket::Receive() {
+  char* const buffer = ReadBuffer();
+  const ssize_t count = recv(fd_, buffer, kReadBytes, MSG_DONTWAIT);
+  if (count < 0 && errno == EINTR) return true;
+  if (count <= 0) {
+    readable_ = false;
+    if (count == 0) {
+      Break(Ended(absl::UnavailableError("the peer closed the connection")));
+    } else if (errno != EAGAIN && errno != EWOULDBLOCK) {
+      Break(Ended(SocketError("receiving", errno)));
+    }
+    return false;
+  }
+  // A short count emptied the socket; what comes later is told, but not an end that was told.
+  if (static_cast<size_t>(count) < kReadBytes && !peer_ended_) readable_ = false;
+  silent_ticks_ = 0;
+  return refusing_ || Take({buffer, static_cast<size_t>(count)});
 }
 
 // A peer without TLS hangs up on who begins with it.
@@ -178,35 +191,53 @@ absl::Status GrpcSocket::Ended(absl::Status why) const {
       base::StrCat(base::ToStd(why.message()), " during the TLS handshake"));
 }
 
-absl::Status GrpcSocket::Take(std::string_view bytes) {
-  if (std::exchange(first_bytes_, false) && tls_options_.context != nullptr &&
-      LooksLikeTls(bytes[0])) {
-    tls_ = std::make_unique<TlsSession>(*tls_options_.context);
+bool GrpcSocket::Take(std::string_view bytes) {
+  if (std::exchange(first_bytes_, false) && tls_options_.context != nullptr) {
+    if (LooksLikeTls(bytes[0])) {
+      tls_ = std::make_unique<TlsSession>(*tls_options_.context);
+    } else if (tls_options_.is_required) {
+      Break(absl::UnauthenticatedError("the peer began without TLS"));
+      return false;
+    }
   }
-  return tls_ == nullptr ? session_.Receive(bytes) : Open(bytes);
+  if (tls_ == nullptr) return Feed(bytes);
+  tls_->Feed(bytes);
+  return Open();
 }
 
-absl::Status GrpcSocket::Open(std::string_view bytes) {
+bool GrpcSocket::Open() {
   static thread_local const auto plain = std::make_unique<char[]>(kPlainBytes);
   const bool had_begun = tls_->established();
-  tls_->Feed(bytes);
+  openable_ = true;
   int count = 0;
-  while (!broken_ && (count = tls_->Read(plain.get(), kPlainBytes)) > 0) {
-    absl::Status status = session_.Receive({plain.get(), static_cast<size_t>(count)});
-    if (!status.ok()) return status;
+  while ((count = tls_->Read(plain.get(), kPlainBytes)) > 0) {
+    if (!Feed({plain.get(), static_cast<size_t>(count)})) return false;
   }
-  if (count >= 0) return absl::OkStatus();
-  if (tls_->peer_speaks_none()) return absl::UnimplementedError("the peer speaks no TLS");
-  if (had_begun) return absl::UnavailableError(tls_->error());
-  Refuse(absl::UnauthenticatedError(tls_->error()));
-  return absl::OkStatus();
+  openable_ = false;
+  if (count == 0) return true;
+  if (tls_->peer_speaks_none()) {
+    Break(absl::UnimplementedError("the peer speaks no TLS"));
+  } else if (had_begun) {
+    Break(absl::UnavailableError(tls_->error()));
+  } else {
+    Refuse(absl::UnauthenticatedError(tls_->error()));
+  }
+  return !broken_;
+}
+
+bool GrpcSocket::Feed(std::string_view plain) {
+  if (shut_) return true;
+  if (absl::Status status = session_.Receive(&plain); !status.ok()) Break(std::move(status));
+  if (broken_ || !session_.interrupted()) return !broken_;
+  unread_ = plain;
+  PostTurn();
+  return false;
 }
 
 // Closed here with bytes unread it would be reset, and the alert lost.
 void GrpcSocket::Refuse(absl::Status why) {
   refusing_ = true;
   why_ = std::move(why);
-  ticks_ = 0;
   tls_->TakeOutput(&wire_);
 }
 
@@ -216,39 +247,40 @@ absl::Status GrpcSocket::FillWire() {
   if (tls_ == nullptr) return session_.Produce(&wire_, kWireBytes);
   tls_->TakeOutput(&wire_);
   if (!wire_.empty() || !tls_->established()) return absl::OkStatus();
-  absl::Status status = session_.Produce(&plain_, kWireBytes);
-  if (!status.ok()) return status;
-  tls_->Write(plain_);
-  plain_.clear();
+  absl::Status status = session_.Produce(&wire_, kWireBytes);
+  tls_->Write(wire_);
+  wire_.clear();
   tls_->TakeOutput(&wire_);
-  return absl::OkStatus();
+  return status;
 }
 
-void GrpcSocket::Flush() {
+void GrpcSocket::Write(Scope scope) {
   if (refusing_ && !broken_) {
-    if (SendWire() && !std::exchange(shut_, true)) shutdown(fd_, SHUT_WR);
+    if (SendWire()) Shut();
     return;
   }
-  while (!broken_) {
+  while (!broken_ && !shut_) {
     if (wire_.empty()) {
       absl::Status status = FillWire();
       if (!status.ok()) return Break(std::move(status));
     }
-    if (!wire_.empty()) {
-      if (!SendWire()) return;
-      continue;
-    }
+    const size_t bytes = wire_.size();
+    if (!SendWire()) return;
+    if (bytes >= kWireBytes && work_owner_.has_value() &&
+        (scope == Scope::kOutput || ShouldYield()))
+      return PostTurn();
     // All of it is with the kernel, or waits for the peer's window.
-    if (!writing_ || !session_.idle()) break;
-    writing_ = false;
-    owner_.OnWritten(true);
+    if (bytes == 0 && !owner_.OnFlushed()) break;
   }
-  if (broken_) return;
-  if (finishing_ && session_.finished() && !std::exchange(shut_, true)) {
-    // Closed here with bytes unread it would be reset, and the status lost.
-    shutdown(fd_, SHUT_WR);
-  }
-  if (!finishing_ && session_.over()) Break(absl::UnavailableError("the peer ended the session"));
+  if (!broken_ && ((ending_ && session_.calls().empty()) || session_.over())) Shut();
+}
+
+// Closed here with bytes unread it would be reset, and its last bytes lost.
+void GrpcSocket::Shut() {
+  ending_ = true;
+  if (std::exchange(shut_, true)) return;
+  shutdown(fd_, SHUT_WR);
+  session_.CloseCalls(absl::UnavailableError("the peer ended the session"));
 }
 
 // True if `wire_` is empty.
@@ -275,23 +307,11 @@ bool GrpcSocket::SendWire() {
 
 void GrpcSocket::OnTick() {
   tick_.Start(loop_.clock().Now() + kTick, [this] { OnTick(); });
-  ++ticks_;
   ++silent_ticks_;
-  if (finishing_ || refusing_) {
-    if (ticks_ > kTicksToLinger) Close(why_);
-    return;
-  }
-  if (!greeted_ && ticks_ >= kTicksToGreet) {
-    return Close(absl::UnavailableError("the peer did not greet"));
-  }
-  if (silent_ticks_ < kTicksToPing) return;
-  if (silent_ticks_ == kTicksToPing) session_.Ping();
-  // If this process was stopped meanwhile, the answer is in the socket.
-  readable_ = true;
-  Turn();
-  if (fd_ >= 0 && silent_ticks_ >= kTicksToGiveUp) {
-    Close(absl::UnavailableError("the peer gave no sign of life for 6 seconds"));
-  }
+  session_.RenewAllowance();
+  if (wire_.empty()) std::string().swap(wire_);
+  if (!ending_ && !refusing_) return owner_.OnTick();
+  if (++ending_ticks_ > kTicksToLinger) Close(absl::UnavailableError("the connection has ended"));
 }
 
 }  // namespace tholos::rpc

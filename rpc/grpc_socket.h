@@ -1,25 +1,23 @@
-// GrpcSocket: a connected socket on a shard's loop with one gRPC call (grpc_session.h) over it.
+// GrpcSocket: a connected socket on a shard's loop with a GrpcSession over it.
 //
 // One system call sends what a turn has to say, one receives what has come; nobody else's thread is
 // involved. Reads and writes never wait. Where the socket is full the rest waits in a buffer of
-// kWireBytes, and messages behind it with their sender.
+// kWireBytes, and messages behind it with their calls.
 //
-// A silent peer: every kTick without a byte from it is counted. At the second one it is pinged, at
-// the fourth the connection is given up, 6 to 8 seconds after the last sign of life. A peer whose
-// greeting does not come is given up as well.
+// With TLS (tls/tls.h) the session's bytes are sealed between it and the socket:
 //
-// With TLS (tls/tls.h) the call's bytes are sealed between the session and the socket:
-//
-//   session --Produce--> plain_ --seal--> wire_ --> socket --> open --Receive--> session
+//   session --Produce--> plain --seal--> wire_ --> socket --> open --Receive--> session
 //
 // A dialled side that refuses the peer's certificate says so, and waits until the peer has read it.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "base/async/loop.h"
+#include "base/endpoint.h"
 #include "base/real/fd_watch.h"
 #include "base/real/real_loop.h"
 #include "rpc/grpc_session.h"
@@ -30,7 +28,8 @@ namespace tholos::rpc {
 struct SocketTls {
   // Null: none. A dialled socket has TLS if the peer begins with it, a dialling one in any case.
   const TlsContext* context = nullptr;
-  std::string host = {};  // of the dialling side: whom the peer's certificate must name
+  std::string host = {};     // of the dialling side: whom the peer's certificate must name
+  bool is_required = false;  // of the dialled side: it hangs up on a peer without TLS
 };
 
 // Confined to the loop it was made on, from the constructor to Close(); destroyed anywhere.
@@ -40,14 +39,15 @@ class GrpcSocket final : public base::FdHandler,
  public:
   static constexpr absl::Duration kTick = absl::Seconds(2);
 
-  // All on the loop, none inside another; nothing after OnClosed.
+  // All on the loop; nothing after OnClosed.
   class Owner {
    public:
-    virtual bool OnMessage(std::string_view message) = 0;
-    virtual void OnPeerEnded(absl::Status why) = 0;
-    // What Write() took is with the kernel, or (false) will never be.
-    virtual void OnWritten(bool ok) = 0;
-    // Once: the connection is gone.
+    virtual absl::StatusOr<GrpcCall*> OnRequest(const GrpcHeaders& headers) = 0;
+    // All that could be produced is with the kernel. True: the owner has sent more.
+    virtual bool OnFlushed() { return false; }
+    // Every kTick, unless the socket is ending.
+    virtual void OnTick() = 0;
+    // Once, after that of the calls: the connection is gone.
     virtual void OnClosed(absl::Status why) = 0;
 
    protected:
@@ -55,48 +55,58 @@ class GrpcSocket final : public base::FdHandler,
   };
 
   // Takes `fd`, which is connected and non-blocking. `owner` lives until OnClosed.
-  GrpcSocket(GrpcSession::Side side, int fd, Owner& owner, SocketTls tls = {});
+  GrpcSocket(GrpcSession::Side side, GrpcLimits limits, int fd, Owner& owner, SocketTls tls = {});
   ~GrpcSocket();
 
-  // The dialling side, first: begins the call.
-  void Call(const std::string& authority);
-  // One at a time; OnWritten() follows, perhaps at once.
-  void Write(GrpcMessage message);
-  // The dialled side: ends the call with `status` after what is being written, and closes when the
-  // peer has it.
-  void Finish(const absl::Status& status);
-  // No more messages are taken after the one that OnMessage has. And on again.
-  void Pause() { session_.Pause(); }
-  void Resume();
+  GrpcSession& session() { return session_; }
+  // Without this, the socket reads as the node's work, and sends each message at once. With it, reading and much output are work of
+  // `owner` and come in slices, and the messages of one turn of the loop leave together.
+  void WorkFor(base::WorkOwner owner) { work_owner_ = owner; }
+  // Sends what was submitted to the session itself.
+  void Flush() { OnOutput(); }
+  // Reads what is in the socket, without waiting to be told of it.
+  void Poll();
+  // Closes when the calls have ended and the peer has had time to read their last bytes.
+  void End();
   // At once. OnClosed follows: before this returns, or if inside an event, after it.
   void Close(absl::Status why);
 
-  void set_message_bytes_max(size_t bytes) { session_.set_message_bytes_max(bytes); }
+  // The ticks since the peer's last byte.
+  int silent_ticks() const { return silent_ticks_; }
   // Null: the bytes are plain.
   const TlsSession* tls() const { return tls_.get(); }
   // The peer's address.
-  std::string PeerHost() const;
+  base::Endpoint Peer() const;
 
   void OnFdReady(base::FdReadiness ready) override;
 
  private:
-  bool OnMessage(std::string_view message) override;
-  void OnPeerEnded(absl::Status why) override { owner_.OnPeerEnded(std::move(why)); }
+  absl::StatusOr<GrpcCall*> OnRequest(const GrpcHeaders& headers) override {
+    return owner_.OnRequest(headers);
+  }
+  void OnOutput() override;
+  void OnCallsDue() override;
+  bool ShouldYield() override { return work_owner_.has_value() && base::SliceIsOver(); }
 
-  // Does all that can be done now.
-  void Turn();
+  // Does all that can be done now, or only the sending.
+  enum class Scope : uint8_t { kAll, kOutput };
+  void Turn(Scope scope = Scope::kAll);
+  void PostTurn();
   void Read();
-  // What came from the socket, on its way to the session.
-  absl::Status Take(std::string_view bytes);
+  // These return false if reading has to stop for now.
+  bool Receive();
+  bool Take(std::string_view bytes);
+  bool Open();
+  bool Feed(std::string_view plain);
   absl::Status Ended(absl::Status why) const;
-  absl::Status Open(std::string_view bytes);
   // More for the socket, if there is any.
   absl::Status FillWire();
   void Refuse(absl::Status why);
-  void Flush();
+  void Write(Scope scope);
   bool SendWire();
   void OnTick();
   void Break(absl::Status why);
+  void Shut();
 
   Owner& owner_;
   base::RealLoop& loop_;
@@ -105,24 +115,26 @@ class GrpcSocket final : public base::FdHandler,
   GrpcSession session_;
   const bool dialling_;
   const SocketTls tls_options_;
+  std::optional<base::WorkOwner> work_owner_;
   std::unique_ptr<TlsSession> tls_;
   bool first_bytes_ = true;  // whether it is TLS is not known yet
   bool refusing_ = false;    // until the peer has read why
-  std::string plain_;        // not sealed yet
   base::Timer tick_;
   int silent_ticks_ = 0;
-  int ticks_ = 0;
-  bool greeted_ = false;  // a message has come
+  int ending_ticks_ = 0;
 
   bool busy_ = false;    // in Turn()
   bool broken_ = false;  // to be closed when Turn() ends
   absl::Status why_;
   bool readable_ = true;     // the socket may have more
+  bool openable_ = false;    // TLS may have more
   bool peer_ended_ = false;  // its end is in the socket
-  bool resume_ = false;
-  bool writing_ = false;
+  std::string unread_;       // what the session has left when it yielded
+  bool calls_due_ = false;
+  bool turn_posted_ = false;
+  bool output_posted_ = false;
   bool write_blocked_ = false;
-  bool finishing_ = false;
+  bool ending_ = false;
   bool shut_ = false;  // all was sent that ever will be
   std::string wire_;
   size_t wire_sent_ = 0;

@@ -16,13 +16,12 @@ std::string Int(int64_t value) { return data::EncodeInt(static_cast<int32_t>(val
 void AddClient(const ConnectedClient& client, RowCollector* out) {
   const ConnectedClient::Facts& facts = client.facts();
   const std::string role = client.role();
-  RowCollector::Fields fields = {
-      {"address", protocol::AddressBytes(facts.address.host)},
-      {"port", Int(facts.address.port)},
-      {"client_options", RowCollector::TextMap(facts.options)},
-      {"connection_stage", role.empty() ? "authenticating" : "ready"},
-      {"request_count", data::EncodeBigint(client.requests())},
-      {"ssl_enabled", data::EncodeBoolean(facts.is_grpc_with_tls || !facts.tls_protocol.empty())}};
+  RowCollector::Fields fields = {{"address", protocol::AddressBytes(facts.address.host)},
+                                 {"port", Int(facts.address.port)},
+                                 {"client_options", RowCollector::TextMap(facts.options)},
+                                 {"connection_stage", role.empty() ? "authenticating" : "ready"},
+                                 {"request_count", data::EncodeBigint(client.requests())},
+                                 {"ssl_enabled", data::EncodeBoolean(!facts.tls_protocol.empty())}};
   const auto add = [&fields](std::string_view column, std::string value) {
     if (!value.empty()) fields[column] = std::move(value);
   };

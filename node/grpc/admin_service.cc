@@ -7,6 +7,7 @@
 #include "base/async/scope.h"
 #include "base/errors.h"
 #include "base/real/block_on.h"
+#include "base/real/blocking_pool.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/disk_notice.h"
@@ -15,7 +16,6 @@
 #include "coordinator/system_schema.h"
 #include "data/schema/stored_tables.h"
 #include "data/schema/views.h"
-#include "node/errands.h"
 #include "node/grpc/admin_rights.h"
 #include "node/grpc/backup_calls.h"
 #include "node/grpc/health_calls.h"
@@ -26,8 +26,9 @@
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/ring_calls.h"
 #include "node/grpc/status.h"
+#include "node/grpc/stream_call.h"
 #include "proto/admin_relay.h"
-#include "proto/tholos/v1/admin.grpc.pb.h"
+#include "proto/tholos/v1/admin.pb.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
 namespace tholos::node {
@@ -64,317 +65,188 @@ void FillTable(const data::TableSchema& table, pb::SchemaTable* out) {
 }
 
 // Returns the host id of the node that is to run the call. Empty: this one.
-std::string RelayTarget(const grpc::CallbackServerContext& call) {
-  const auto header = call.client_metadata().find(kRelayHeader);
-  if (header == call.client_metadata().end()) return "";
-  return std::string(header->second.begin(), header->second.end()).substr(0, 64);
+std::string RelayTarget(const StreamCall& call) {
+  return std::string(call.headers().Get(kRelayHeader).substr(0, 64));
 }
 
 // The tool takes UNAVAILABLE without details for a node that it cannot reach.
-grpc::Status ToAdminStatus(const absl::Status& status) {
-  grpc::Status converted = ToGrpcStatus(status);
-  if (!absl::IsUnavailable(status) || !converted.error_details().empty()) return converted;
+rpc::GrpcStatus ToAdminStatus(const absl::Status& status) {
+  rpc::GrpcStatus converted = ToGrpcStatus(status);
+  if (!absl::IsUnavailable(status) || !converted.details.empty()) return converted;
   pb::RpcStatus details;
-  details.set_code(grpc::UNAVAILABLE);
-  details.set_message(converted.error_message());
-  return {grpc::UNAVAILABLE, converted.error_message(), details.SerializeAsString()};
+  details.set_code(static_cast<int32_t>(converted.code));
+  details.set_message(converted.message);
+  converted.details = details.SerializeAsString();
+  return converted;
 }
 
-base::Task<absl::Status> RefuseRelay() {
-  co_return base::InvalidRequest(
-      "only some calls are relayed, and only from the local socket: send this one to that node");
-}
-
-// Every call runs on shard 0, where the node's own state is, once its caller may ask for it; the messages live
-// until Finish.
-class AdminService : public pb::Admin::CallbackService {
+// Every call runs on shard 0, where the node's own state is, once its caller may ask for it.
+class AdminService {
  public:
-  explicit AdminService(AdminServiceDeps deps) : deps_(std::move(deps)) {}
+  using Message = google::protobuf::Message;
 
-  grpc::ServerUnaryReactor* GetStatus(grpc::CallbackServerContext* call,
-                                      const pb::GetStatusRequest* request,
-                                      pb::GetStatusResponse* response) override {
-    return Run(call, *request, FillStatus(*request, *response));
-  }
-  grpc::ServerUnaryReactor* GetRing(grpc::CallbackServerContext* call,
-                                    const pb::GetRingRequest* request,
-                                    pb::GetRingResponse* response) override {
-    return Run(call, *request, FillRing(*request, *response));
-  }
-  grpc::ServerUnaryReactor* GetSchema(grpc::CallbackServerContext* call,
-                                      const pb::GetSchemaRequest* request,
-                                      pb::GetSchemaResponse* response) override {
-    return Run(call, *request, FillSchema(*request, *response));
-  }
-  grpc::ServerUnaryReactor* Flush(grpc::CallbackServerContext* call,
-                                  const pb::FlushRequest* request, pb::FlushResponse*) override {
-    return Run(call, *request, RunFlush(*request));
-  }
-  grpc::ServerUnaryReactor* Compact(grpc::CallbackServerContext* call,
-                                    const pb::CompactRequest* request,
-                                    pb::CompactResponse* response) override {
-    return Run(call, *request, RunCompact(*request, *response));
-  }
-  grpc::ServerUnaryReactor* Cleanup(grpc::CallbackServerContext* call,
-                                    const pb::CleanupRequest* request,
-                                    pb::CleanupResponse* response) override {
-    return Run(call, *request, CleanUpTable(*request, *response));
-  }
-  grpc::ServerUnaryReactor* Snapshot(grpc::CallbackServerContext* call,
-                                     const pb::SnapshotRequest* request,
-                                     pb::SnapshotResponse* response) override {
-    return Run(call, *request, RunSnapshot(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* ListSnapshots(grpc::CallbackServerContext* call,
-                                          const pb::ListSnapshotsRequest* request,
-                                          pb::ListSnapshotsResponse* response) override {
-    return Run(call, *request, FillSnapshots(deps_.node, *response));
-  }
-  grpc::ServerUnaryReactor* RemoveSnapshot(grpc::CallbackServerContext* call,
-                                           const pb::RemoveSnapshotRequest* request,
-                                           pb::RemoveSnapshotResponse*) override {
-    return Run(call, *request, RunRemoveSnapshot(deps_.node, *request));
-  }
-  grpc::ServerUnaryReactor* CreateBackup(grpc::CallbackServerContext* call,
-                                         const pb::CreateBackupRequest* request,
-                                         pb::BackupJob* response) override {
-    return Run(call, *request, RunCreateBackup(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* RestoreTables(grpc::CallbackServerContext* call,
-                                          const pb::RestoreTablesRequest* request,
-                                          pb::BackupJob* response) override {
-    return Run(call, *request, RunRestoreTables(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* Upload(grpc::CallbackServerContext* call,
-                                   const pb::UploadRequest* request, pb::UploadResponse*) override {
-    return Run(call, *request, RunUpload(deps_.node, *request));
-  }
-  grpc::ServerUnaryReactor* SnapshotCluster(grpc::CallbackServerContext* call,
-                                            const pb::SnapshotClusterRequest* request,
-                                            pb::BackupJob* response) override {
-    return Run(call, *request, RunSnapshotCluster(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetBackupJob(grpc::CallbackServerContext* call,
-                                         const pb::GetBackupJobRequest* request,
-                                         pb::BackupJob* response) override {
-    return Run(call, *request, FillBackupJob(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* CancelBackupJobs(grpc::CallbackServerContext* call,
-                                             const pb::CancelBackupJobsRequest* request,
-                                             pb::CancelBackupJobsResponse*) override {
-    return Run(call, *request, RunCancelBackupJobs(deps_.node));
-  }
-  grpc::ServerUnaryReactor* SetBackupSchedule(grpc::CallbackServerContext* call,
-                                              const pb::BackupSchedule* request,
-                                              pb::BackupSchedule* response) override {
-    return Run(call, *request, RunSetBackupSchedule(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetBackupStatus(grpc::CallbackServerContext* call,
-                                            const pb::GetBackupStatusRequest* request,
-                                            pb::GetBackupStatusResponse* response) override {
-    return Run(call, *request, FillBackupStatus(deps_.node, *response));
-  }
-  grpc::ServerUnaryReactor* ListRepairNeeds(grpc::CallbackServerContext* call,
-                                            const pb::ListRepairNeedsRequest* request,
-                                            pb::ListRepairNeedsResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* ClearRepairNeed(grpc::CallbackServerContext* call,
-                                            const pb::RepairNeed* request,
-                                            pb::ClearRepairNeedResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* RepairRange(grpc::CallbackServerContext* call,
-                                        const pb::RepairRangeRequest* request,
-                                        pb::RepairRangeResponse* response) override {
-    return Run(call, *request, RunRepairRange(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetRepairStatus(grpc::CallbackServerContext* call,
-                                            const pb::GetRepairStatusRequest* request,
-                                            pb::GetRepairStatusResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* SetRepair(grpc::CallbackServerContext* call,
-                                      const pb::SetRepairRequest* request,
-                                      pb::SetRepairResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* Scrub(grpc::CallbackServerContext* call,
-                                  const pb::ScrubRequest* request,
-                                  pb::ScrubResponse* response) override {
-    return Run(call, *request, RunScrub(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetMetadataLog(grpc::CallbackServerContext* call,
-                                           const pb::GetMetadataLogRequest* request,
-                                           pb::GetMetadataLogResponse* response) override {
-    return Run(call, *request, FillMetadataLog(deps_.node, *response));
-  }
-  grpc::ServerUnaryReactor* TakeOverMetadataLog(grpc::CallbackServerContext* call,
-                                                const pb::TakeOverMetadataLogRequest* request,
-                                                pb::GetMetadataLogResponse* response) override {
-    return Run(call, *request, RunTakeOverMetadataLog(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetStopCheck(grpc::CallbackServerContext* call,
-                                         const pb::GetStopCheckRequest* request,
-                                         pb::StopCheck* response) override {
-    return Run(call, *request, FillStopCheck(deps_.node.health(), *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetUpgrade(grpc::CallbackServerContext* call,
-                                       const pb::GetUpgradeRequest* request,
-                                       pb::Upgrade* response) override {
-    return Run(call, *request, FillUpgrade(deps_.node.health(), *response));
-  }
-  grpc::ServerUnaryReactor* HoldUpgrade(grpc::CallbackServerContext* call,
-                                        const pb::HoldUpgradeRequest* request,
-                                        pb::Upgrade* response) override {
-    return Run(call, *request, RunHoldUpgrade(deps_.node.health(), *response));
-  }
-  grpc::ServerUnaryReactor* FinalizeUpgrade(grpc::CallbackServerContext* call,
-                                            const pb::FinalizeUpgradeRequest* request,
-                                            pb::Upgrade* response) override {
-    return Run(call, *request, RunFinalizeUpgrade(deps_.node.health(), *response));
-  }
-  grpc::ServerUnaryReactor* ChangeRing(grpc::CallbackServerContext* call,
-                                       const pb::ChangeRingRequest* request,
-                                       pb::ChangeRingResponse* response) override {
-    return Run(call, *request, RunChangeRing(deps_.node, deps_.clock, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetRingChange(grpc::CallbackServerContext* call,
-                                          const pb::GetRingChangeRequest* request,
-                                          pb::GetRingChangeResponse* response) override {
-    return Run(call, *request, FillRingChange(deps_.node, *response));
-  }
-  grpc::ServerUnaryReactor* GetMetrics(grpc::CallbackServerContext* call,
-                                       const pb::GetMetricsRequest* request,
-                                       pb::GetMetricsResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* GetNode(grpc::CallbackServerContext* call,
-                                    const pb::GetNodeRequest* request,
-                                    pb::GetNodeResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* GetGossip(grpc::CallbackServerContext* call,
-                                      const pb::GetGossipRequest* request,
-                                      pb::GetGossipResponse* response) override {
-    return Run(call, *request, FillGossip(deps_.node, *response));
-  }
-  grpc::ServerUnaryReactor* GetReplicas(grpc::CallbackServerContext* call,
-                                        const pb::GetReplicasRequest* request,
-                                        pb::GetReplicasResponse* response) override {
-    return Run(call, *request, FillReplicas(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetTableStats(grpc::CallbackServerContext* call,
-                                          const pb::GetTableStatsRequest* request,
-                                          pb::GetTableStatsResponse* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* GetActivity(grpc::CallbackServerContext* call,
-                                        const pb::GetActivityRequest* request,
-                                        pb::GetActivityResponse* response) override {
-    return RunOrRelay(call, *request, *response, nullptr,
-                      std::bind_front(&AdminService::HideOtherTables, this, response));
-  }
-  grpc::ServerUnaryReactor* SetAutoCompaction(grpc::CallbackServerContext* call,
-                                              const pb::SetAutoCompactionRequest* request,
-                                              pb::SetAutoCompactionResponse*) override {
-    return Run(call, *request, RunSetAutoCompaction(deps_.node, *request));
-  }
-  grpc::ServerUnaryReactor* SetNativeServer(grpc::CallbackServerContext* call,
-                                            const pb::SetNativeServerRequest* request,
-                                            pb::SetNativeServerResponse*) override {
-    return RunBlocking(call, *request, [this, running = request->running()] {
-      const absl::Status opened = running ? deps_.drivers.Open() : absl::OkStatus();
-      if (!running) deps_.drivers.Shut();
-      if (opened.ok()) {
-        deps_.log.Info("node", running ? "an operator has opened the native protocol port"
-                                       : "an operator has closed the native protocol port");
-      }
-      return opened;
+  explicit AdminService(AdminServiceDeps deps) : deps_(std::move(deps)) {
+    Add<pb::GetStatusRequest, pb::GetStatusResponse>(
+        [this](auto& request, auto& response) { return FillStatus(request, response); });
+    Add<pb::GetRingRequest, pb::GetRingResponse>(
+        [this](auto& request, auto& response) { return FillRing(request, response); });
+    Add<pb::GetSchemaRequest, pb::GetSchemaResponse>(
+        [this](auto& request, auto& response) { return FillSchema(request, response); });
+    Add<pb::FlushRequest, pb::FlushResponse>(
+        [this](auto& request, auto&) { return RunFlush(request); });
+    Add<pb::CompactRequest, pb::CompactResponse>(
+        [this](auto& request, auto& response) { return RunCompact(request, response); });
+    Add<pb::CleanupRequest, pb::CleanupResponse>(
+        [this](auto& request, auto& response) { return CleanUpTable(request, response); });
+    Add<pb::SnapshotRequest, pb::SnapshotResponse>([this](auto& request, auto& response) {
+      return RunSnapshot(deps_.node, request, response);
     });
-  }
-  grpc::ServerUnaryReactor* SetStreamLimits(grpc::CallbackServerContext* call,
-                                            const pb::StreamLimits* request,
-                                            pb::StreamLimits* response) override {
-    return Run(call, *request, RunSetStreamLimits(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* SetTraceProbability(grpc::CallbackServerContext* call,
-                                                const pb::SetTraceProbabilityRequest* request,
-                                                pb::SetTraceProbabilityResponse*) override {
-    return Run(call, *request, RunSetTraceProbability(deps_.node, *request));
-  }
-  grpc::ServerUnaryReactor* SetLogLevel(grpc::CallbackServerContext* call,
-                                        const pb::SetLogLevelRequest* request,
-                                        pb::SetLogLevelResponse*) override {
-    return Run(call, *request, RunSetLogLevel(*request));
-  }
-  grpc::ServerUnaryReactor* GetSettings(grpc::CallbackServerContext* call,
-                                        const pb::GetSettingsRequest* request,
-                                        pb::Settings* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* SetSettings(grpc::CallbackServerContext* call,
-                                        const pb::SetSettingsRequest* request,
-                                        pb::Settings* response) override {
-    pb::SetSettingsRequest audited = *request;
-    for (auto& [name, value] : *audited.mutable_values())
-      if (name.find("pass") != std::string::npos) value = "(hidden)";
-    return RunOrRelay(call, *request, *response, &audited);
-  }
-  grpc::ServerUnaryReactor* GetEncryption(grpc::CallbackServerContext* call,
-                                          const pb::GetEncryptionRequest* request,
-                                          pb::Encryption* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* Reencrypt(grpc::CallbackServerContext* call,
-                                      const pb::ReencryptRequest* request,
-                                      pb::Encryption* response) override {
-    return RunOrRelay(call, *request, *response);
-  }
-  grpc::ServerUnaryReactor* ExportKeys(grpc::CallbackServerContext* call,
-                                       const pb::ExportKeysRequest* request,
-                                       pb::ExportKeysResponse* response) override {
-    return Run(call, *request, RunExportKeys(deps_.node, IsLocalSocket(call->peer()), *response));
-  }
-  grpc::ServerUnaryReactor* AllowPlainNodes(grpc::CallbackServerContext* call,
-                                            const pb::AllowPlainNodesRequest* request,
-                                            pb::AllowPlainNodesResponse*) override {
-    return Run(call, *request, RunAllowPlainNodes(deps_.node));
-  }
-  grpc::ServerUnaryReactor* ListPurges(grpc::CallbackServerContext* call,
-                                       const pb::ListPurgesRequest* request,
-                                       pb::ListPurgesResponse* response) override {
-    return Run(call, *request, FillPurges(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* Purge(grpc::CallbackServerContext* call,
-                                  const pb::PurgeRequest* request,
-                                  pb::PurgeResponse* response) override {
-    return Run(call, *request, RunPurge(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* GetLogins(grpc::CallbackServerContext* call,
-                                      const pb::GetLoginsRequest* request,
-                                      pb::Logins* response) override {
-    return Run(call, *request, FillLogins(deps_.node, *response));
-  }
-  grpc::ServerUnaryReactor* OpenLogins(grpc::CallbackServerContext* call,
-                                       const pb::OpenLoginsRequest* request,
-                                       pb::Logins* response) override {
-    return Run(call, *request, RunOpenLogins(deps_.node, *request, *response));
-  }
-  grpc::ServerUnaryReactor* Drain(grpc::CallbackServerContext* call,
-                                  const pb::DrainRequest* request, pb::DrainResponse*) override {
-    return RunBlocking(call, *request, [this] {
-      deps_.drivers.ShutForGood();
-      deps_.stop_clients();
-      absl::Status drained = base::BlockOn(deps_.executor.shard(0), deps_.node.Drain());
-      if (drained.ok())
-        deps_.log.Info("node", "drained, as an operator asked: ready to be stopped");
-      return drained;
+    Add<pb::ListSnapshotsRequest, pb::ListSnapshotsResponse>(
+        [this](auto&, auto& response) { return FillSnapshots(deps_.node, response); });
+    Add<pb::RemoveSnapshotRequest, pb::RemoveSnapshotResponse>(
+        [this](auto& request, auto&) { return RunRemoveSnapshot(deps_.node, request); });
+    Add<pb::CreateBackupRequest, pb::BackupJob>([this](auto& request, auto& response) {
+      return RunCreateBackup(deps_.node, request, response);
     });
+    Add<pb::RestoreTablesRequest, pb::BackupJob>([this](auto& request, auto& response) {
+      return RunRestoreTables(deps_.node, request, response);
+    });
+    Add<pb::UploadRequest, pb::UploadResponse>(
+        [this](auto& request, auto&) { return RunUpload(deps_.node, request); });
+    Add<pb::SnapshotClusterRequest, pb::BackupJob>([this](auto& request, auto& response) {
+      return RunSnapshotCluster(deps_.node, request, response);
+    });
+    Add<pb::GetBackupJobRequest, pb::BackupJob>([this](auto& request, auto& response) {
+      return FillBackupJob(deps_.node, request, response);
+    });
+    Add<pb::CancelBackupJobsRequest, pb::CancelBackupJobsResponse>(
+        [this](auto&, auto&) { return RunCancelBackupJobs(deps_.node); });
+    Add<pb::BackupSchedule, pb::BackupSchedule>([this](auto& request, auto& response) {
+      return RunSetBackupSchedule(deps_.node, request, response);
+    });
+    Add<pb::GetBackupStatusRequest, pb::GetBackupStatusResponse>(
+        [this](auto&, auto& response) { return FillBackupStatus(deps_.node, response); });
+    Add<pb::RepairRangeRequest, pb::RepairRangeResponse>([this](auto& request, auto& response) {
+      return RunRepairRange(deps_.node, request, response);
+    });
+    Add<pb::ScrubRequest, pb::ScrubResponse>(
+        [this](auto& request, auto& response) { return RunScrub(deps_.node, request, response); });
+    Add<pb::GetMetadataLogRequest, pb::GetMetadataLogResponse>(
+        [this](auto&, auto& response) { return FillMetadataLog(deps_.node, response); });
+    Add<pb::TakeOverMetadataLogRequest, pb::GetMetadataLogResponse>(
+        [this](auto& request, auto& response) {
+          return RunTakeOverMetadataLog(deps_.node, request, response);
+        });
+    Add<pb::GetStopCheckRequest, pb::StopCheck>([this](auto& request, auto& response) {
+      return FillStopCheck(deps_.node.health(), request, response);
+    });
+    Add<pb::GetUpgradeRequest, pb::Upgrade>(
+        [this](auto&, auto& response) { return FillUpgrade(deps_.node.health(), response); });
+    Add<pb::HoldUpgradeRequest, pb::Upgrade>(
+        [this](auto&, auto& response) { return RunHoldUpgrade(deps_.node.health(), response); });
+    Add<pb::FinalizeUpgradeRequest, pb::Upgrade>([this](auto&, auto& response) {
+      return RunFinalizeUpgrade(deps_.node.health(), response);
+    });
+    Add<pb::ChangeRingRequest, pb::ChangeRingResponse>([this](auto& request, auto& response) {
+      return RunChangeRing(deps_.node, deps_.clock, request, response);
+    });
+    Add<pb::GetRingChangeRequest, pb::GetRingChangeResponse>(
+        [this](auto&, auto& response) { return FillRingChange(deps_.node, response); });
+    Add<pb::GetGossipRequest, pb::GetGossipResponse>(
+        [this](auto&, auto& response) { return FillGossip(deps_.node, response); });
+    Add<pb::GetReplicasRequest, pb::GetReplicasResponse>([this](auto& request, auto& response) {
+      return FillReplicas(deps_.node, request, response);
+    });
+    Add<pb::SetAutoCompactionRequest, pb::SetAutoCompactionResponse>(
+        [this](auto& request, auto&) { return RunSetAutoCompaction(deps_.node, request); });
+    Add<pb::StreamLimits, pb::StreamLimits>([this](auto& request, auto& response) {
+      return RunSetStreamLimits(deps_.node, request, response);
+    });
+    Add<pb::SetTraceProbabilityRequest, pb::SetTraceProbabilityResponse>(
+        [this](auto& request, auto&) { return RunSetTraceProbability(deps_.node, request); });
+    Add<pb::SetLogLevelRequest, pb::SetLogLevelResponse>(
+        [this](auto& request, auto&) { return RunSetLogLevel(request); });
+    Add<pb::AllowPlainNodesRequest, pb::AllowPlainNodesResponse>(
+        [this](auto&, auto&) { return RunAllowPlainNodes(deps_.node); });
+    Add<pb::ListPurgesRequest, pb::ListPurgesResponse>([this](auto& request, auto& response) {
+      return FillPurges(deps_.node, request, response);
+    });
+    Add<pb::PurgeRequest, pb::PurgeResponse>(
+        [this](auto& request, auto& response) { return RunPurge(deps_.node, request, response); });
+    Add<pb::GetLoginsRequest, pb::Logins>(
+        [this](auto&, auto& response) { return FillLogins(deps_.node, response); });
+    Add<pb::OpenLoginsRequest, pb::Logins>([this](auto& request, auto& response) {
+      return RunOpenLogins(deps_.node, request, response);
+    });
+    Add<pb::SetNativeServerRequest, pb::SetNativeServerResponse>([this](auto& request, auto&) {
+      return RunBlocking(std::bind_front(&AdminService::SetNativeServer, this, request.running()));
+    });
+    Add<pb::DrainRequest, pb::DrainResponse>(
+        [this](auto&, auto&) { return RunBlocking(std::bind_front(&AdminService::Drain, this)); });
+  }
+
+  // Each method has a request type of its own.
+  bool Serves(const google::protobuf::Descriptor& request) const {
+    return calls_.contains(&request) || deps_.relayed.Has(request) ||
+           &request == pb::ExportKeysRequest::descriptor();
+  }
+
+  base::Task<absl::Status> Serve(const google::protobuf::MethodDescriptor* method,
+                                 StreamCall& call) {
+    auto& types = *google::protobuf::MessageFactory::generated_factory();
+    const std::unique_ptr<Message> request(types.GetPrototype(method->input_type())->New());
+    const std::unique_ptr<Message> response(types.GetPrototype(method->output_type())->New());
+    THOLOS_CO_RETURN_IF_ERROR(co_await call.ReadOnly(request.get()));
+    Claim claim = call.claim();
+    const std::string audited = claim.call = AuditedText(call, *request);
+    THOLOS_CO_ASSIGN_OR_RETURN(const Caller caller, co_await Authorize(std::move(claim), *request));
+    call.Trust();
+    const absl::Status status = co_await Run(call, *request, *response);
+    if (auto* activity = dynamic_cast<pb::GetActivityResponse*>(response.get()))
+      HideOtherTables(activity, caller);
+    deps_.logins.Record(caller, audited, status);
+    if (status.ok()) call.StartWrite(response->SerializeAsString());
+    co_return status;
   }
 
  private:
-  using ForCaller = std::function<void(const Caller&)>;
+  template <typename Request, typename Response>
+  void Add(auto run) {
+    calls_[Request::descriptor()] = [run](const Message& request, Message& response) {
+      return run(static_cast<const Request&>(request), static_cast<Response&>(response));
+    };
+  }
+
+  base::Task<absl::Status> Run(const StreamCall& call, const Message& request, Message& response) {
+    std::string target = RelayTarget(call);
+    const bool may_relay = deps_.relayed.Has(*request.GetDescriptor());
+    const bool is_local_socket = call.claim().is_local_socket;
+    // Through its port, a node that is not secured yet would open those that are.
+    if (!target.empty() && !(may_relay && is_local_socket))
+      co_return base::InvalidRequest(
+          "only some calls are relayed, and only from the local socket: send this one to that "
+          "node");
+    if (may_relay) co_return co_await deps_.relayed.Run(std::move(target), request, response);
+    if (auto* keys = dynamic_cast<pb::ExportKeysResponse*>(&response))
+      co_return co_await RunExportKeys(deps_.node, is_local_socket, *keys);
+    co_return co_await calls_.at(request.GetDescriptor())(request, response);
+  }
+
+  absl::Status SetNativeServer(bool running) {
+    THOLOS_RETURN_IF_ERROR(running ? deps_.drivers.Open() : absl::OkStatus());
+    if (!running) deps_.drivers.Shut();
+    deps_.log.Info("node", running ? "an operator has opened the native protocol port"
+                                   : "an operator has closed the native protocol port");
+    return absl::OkStatus();
+  }
+
+  absl::Status Drain() {
+    deps_.drivers.ShutForGood();
+    deps_.stop_clients();
+    THOLOS_RETURN_IF_ERROR(base::BlockOn(deps_.executor.shard(0), deps_.node.Drain()));
+    deps_.log.Info("node", "drained, as an operator asked: ready to be stopped");
+    return absl::OkStatus();
+  }
 
   base::Task<absl::StatusOr<Caller>> Authorize(Claim claim,
                                                const google::protobuf::Message& request) {
@@ -406,91 +278,31 @@ class AdminService : public pb::Admin::CallbackService {
     *response = std::move(own);
   }
 
-  // Where a loop's thread, or gRPC's, would be held up.
-  grpc::ServerUnaryReactor* RunBlocking(grpc::CallbackServerContext* call,
-                                        const google::protobuf::Message& request,
-                                        std::function<absl::Status()> work) {
-    if (!RelayTarget(*call).empty()) return Finish(call, request, RefuseRelay());
-    auto* reactor = call->DefaultReactor();
-    base::SpawnDetached(deps_.executor.shard(0),
-                        AddErrand(reactor, ClaimOf(*call, request), &request, std::move(work)));
-    return reactor;
-  }
-  base::Task<void> AddErrand(grpc::ServerUnaryReactor* reactor, Claim claim,
-                             const google::protobuf::Message* request,
-                             std::function<absl::Status()> work) {
-    std::string call = claim.call;
-    const auto caller = co_await Authorize(std::move(claim), *request);
-    if (!caller.ok()) {
-      reactor->Finish(ToGrpcStatus(caller.status()));
-      co_return;
-    }
-    errands_.Add([this, reactor, work = std::move(work), caller = *caller, call = std::move(call)] {
-      const absl::Status status = work();
-      deps_.logins.Record(caller, call, status);
-      reactor->Finish(ToGrpcStatus(status));
-    });
+  // Where a loop's thread would be held up.
+  base::Task<absl::Status> RunBlocking(std::function<absl::Status()> work) {
+    co_return co_await thread_.Run(std::move(work));
   }
 
-  grpc::ServerUnaryReactor* Run(grpc::CallbackServerContext* call,
-                                const google::protobuf::Message& request,
-                                base::Task<absl::Status> task) {
-    return Finish(call, request, RelayTarget(*call).empty() ? std::move(task) : RefuseRelay());
-  }
-  // Through its port, a node that is not secured yet would open those that are.
-  grpc::ServerUnaryReactor* RunOrRelay(grpc::CallbackServerContext* call,
-                                       const google::protobuf::Message& request,
-                                       google::protobuf::Message& response,
-                                       const google::protobuf::Message* audited = nullptr,
-                                       ForCaller then = nullptr) {
-    const google::protobuf::Message& shown = audited == nullptr ? request : *audited;
-    std::string target = RelayTarget(*call);
-    if (!target.empty() && !IsLocalSocket(call->peer())) return Finish(call, shown, RefuseRelay());
-    return Finish(call, shown, deps_.relayed.Run(std::move(target), request, response),
-                  std::move(then));
-  }
-  grpc::ServerUnaryReactor* Finish(grpc::CallbackServerContext* call,
-                                   const google::protobuf::Message& request,
-                                   base::Task<absl::Status> task, ForCaller then = nullptr) {
-    auto* reactor = call->DefaultReactor();
-    // An audited request may be a temporary.
-    std::unique_ptr<google::protobuf::Message> copy(request.New());
-    copy->CopyFrom(request);
-    base::SpawnDetached(deps_.executor.shard(0),
-                        FinishAfter(reactor, ClaimOf(*call, request), std::move(copy),
-                                    std::move(task), std::move(then)));
-    return reactor;
-  }
-
-  // With the call as the audit log has it, unless it only asks, as its name says, or is one of the many
-  // that make up a repair or an upload. No request has a secret, unless it was put into a location by mistake.
-  Claim ClaimOf(grpc::CallbackServerContext& call, const google::protobuf::Message& request) {
-    Claim claim = deps_.logins.ClaimOf(call);
+  // The call as the audit log has it. It is empty if the call only asks, as its name says, or is one of the many
+  // that make up a repair or an upload. Only settings have a secret, unless it was put into a location by mistake.
+  std::string AuditedText(const StreamCall& call, const Message& request) {
     const std::string name(request.GetDescriptor()->name());
-    if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
-        name != "UploadRequest" && (name != "StreamLimits" || request.ByteSizeLong() > 0))
-      claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");
+    if (name.starts_with("Get") || name.starts_with("List") || name == "RepairRangeRequest" ||
+        name == "UploadRequest" || (name == "StreamLimits" && request.ByteSizeLong() == 0))
+      return "";
     // A purge is polled twice a second.
     if (const auto* purge = dynamic_cast<const pb::PurgeRequest*>(&request);
-        purge != nullptr && purge->id() != 0 && purge->id() == audited_purge_.exchange(purge->id()))
-      claim.call.clear();
-    if (const std::string target = RelayTarget(call); !claim.call.empty() && !target.empty())
-      base::StrAppend(&claim.call, " for node ", target);
-    return claim;
-  }
-
-  base::Task<void> FinishAfter(grpc::ServerUnaryReactor* reactor, Claim claim,
-                               std::unique_ptr<google::protobuf::Message> request,
-                               base::Task<absl::Status> task, ForCaller then) {
-    std::string call = claim.call;
-    const auto caller = co_await Authorize(std::move(claim), *request);
-    absl::Status status = caller.status();
-    if (caller.ok()) {
-      status = co_await std::move(task);
-      if (then != nullptr) then(*caller);
-      deps_.logins.Record(*caller, std::move(call), status);
+        purge != nullptr && purge->id() != 0 &&
+        purge->id() == std::exchange(audited_purge_, purge->id()))
+      return "";
+    std::optional<pb::SetSettingsRequest> hidden;
+    if (const auto* settings = dynamic_cast<const pb::SetSettingsRequest*>(&request)) {
+      for (auto& [setting, value] : *hidden.emplace(*settings).mutable_values())
+        if (setting.contains("pass")) value = "(hidden)";
     }
-    reactor->Finish(ToAdminStatus(status));
+    const std::string target = RelayTarget(call);
+    return base::StrCat(name, " { ", DescribeWithoutSecrets(hidden.has_value() ? *hidden : request),
+                        " }", target.empty() ? "" : " for node ", target);
   }
 
   base::Task<absl::Status> RunSetLogLevel(const pb::SetLogLevelRequest& request) {
@@ -646,14 +458,26 @@ class AdminService : public pb::Admin::CallbackService {
   }
 
   const AdminServiceDeps deps_;
-  std::atomic<int64_t> audited_purge_ = 0;
-  Errands errands_;
+  absl::flat_hash_map<const google::protobuf::Descriptor*,
+                      std::function<base::Task<absl::Status>(const Message&, Message&)>>
+      calls_;
+  int64_t audited_purge_ = 0;
+  base::BlockingPool thread_{1};
 };
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> MakeAdminService(AdminServiceDeps deps) {
-  return std::make_unique<AdminService>(std::move(deps));
+void AddAdminService(ClientPort& port, AdminServiceDeps deps) {
+  const auto admin = std::make_shared<AdminService>(std::move(deps));
+  const auto* service = pb::DrainRequest::descriptor()->file()->FindServiceByName("Admin");
+  for (int i = 0; i < service->method_count(); ++i) {
+    const google::protobuf::MethodDescriptor* const method = service->method(i);
+    THOLOS_CHECK(admin->Serves(*method->input_type())) << method->name();
+    AddStreamMethod(port, base::StrCat("/tholos.v1.Admin/", std::string(method->name())),
+                    {.serve = std::bind_front(&AdminService::Serve, admin, method),
+                     .shard = StreamMethod::Shard::kFirst,
+                     .to_status = ToAdminStatus});
+  }
 }
 
 }  // namespace tholos::node

@@ -1,10 +1,7 @@
 // tholos.v1.Admin: what the `tholos` tool asks of a node.
 #pragma once
 
-#include <grpcpp/impl/service_type.h>
-
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,6 +14,7 @@
 
 namespace tholos::node {
 
+class ClientPort;
 class RelayedCalls;
 
 struct AdminServiceDeps {
@@ -33,7 +31,7 @@ struct AdminServiceDeps {
   std::function<void()> stop_clients = nullptr;
 };
 
-// Must outlive the grpc::Server it is registered with.
-std::unique_ptr<grpc::Service> MakeAdminService(AdminServiceDeps deps);
+// Adds the methods of the service, which the port then keeps alive.
+void AddAdminService(ClientPort& port, AdminServiceDeps deps);
 
 }  // namespace tholos::node

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -22,9 +21,7 @@
 #include "node/grpc/call_line.h"
 #include "node/grpc/callers.h"
 #include "node/grpc/client_service.h"
-#include "node/grpc/convert.h"
-#include "node/grpc/result_ids.h"
-#include "node/grpc/uploads.h"
+#include "node/grpc/plain_request.h"
 #include "node/monitor/failure_log.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
@@ -34,37 +31,28 @@ namespace tholos::node {
 class CallContext {
  public:
   CallContext(ClientServiceOptions options, ClientServiceDeps deps)
-      : options_(options),
-        deps_(deps),
-        result_ids_(static_cast<size_t>(deps.executor.shard_count())) {
+      : options_(options), deps_(deps) {
     for (int shard = 0; shard < deps.executor.shard_count(); ++shard)
-      lines_.push_back(std::make_unique<CallLine>(deps.clock, options.slots));
+      shards_.push_back(std::make_unique<Shard>(deps.clock, options.slots));
   }
 
   const ClientServiceOptions& options() const { return options_; }
   cql::QueryProcessor& queries() const { return deps_.queries; }
   cql::PointWrites* point_writes() const { return point_writes_; }  // may be null
 
-  // Each shard has its own ids; these are the current shard's.
-  ResultIds& result_ids() {
-    return result_ids_[static_cast<size_t>(deps_.executor.current_shard())];
-  }
-  // Each shard has its own line; this is the current shard's.
-  CallLine& line() { return *lines_[static_cast<size_t>(deps_.executor.current_shard())]; }
+  // Each shard has its own of these; they are the current shard's.
+  CallLine& line() { return Here().line; }
+  PlainRequest& plain_request() { return Here().plain_request; }
+  ResponseWriter& responses() { return Here().responses; }
   const Node& node() const { return deps_.node; }
   watch::Service& watch() { return deps_.node.watch(); }
   monitor::FailureLog& failures() { return deps_.node.failures(); }
-  Uploads& uploads() { return *uploads_; }
+  cql::ClientList& clients() { return deps_.node.clients(); }
   Callers& callers() { return callers_; }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
   int shard_count() const { return deps_.executor.shard_count(); }
   int sharding_bits() const { return deps_.executor.sharding().bits; }
-
-  int NextShardIndex() {
-    return static_cast<int>(next_shard_.fetch_add(1, std::memory_order_relaxed) % shard_count());
-  }
-  base::Loop& NextShard() { return shard(NextShardIndex()); }
 
   base::MonotonicTime Now() const { return deps_.clock.Now(); }
   int64_t ClusterMicros() const { return deps_.clock.WallMicros() - node().skew().ErrorMicros(); }
@@ -72,16 +60,15 @@ class CallContext {
     return deps_.clock.Now() + std::min(timeout, options_.timeout_max);
   }
   base::Deadline DefaultDeadline() const { return deps_.clock.Now() + options_.timeout_default; }
-  // gRPC gives a wall-clock time; without a deadline it lies in the far future. At that time it ends
-  // the call for the client with an error of its own: the node gives up a little earlier, so that the
-  // client hears what was waited for.
-  base::Deadline FromGrpc(std::chrono::system_clock::time_point deadline) const {
-    const absl::Duration remaining = absl::FromChrono(deadline) - absl::Now();
-    if (deadline == std::chrono::system_clock::time_point::max()) return DefaultDeadline();
+  // `ends_at` is the call's deadline, or infinite. At that time the client ends the call with an error
+  // of its own: the node gives up a little earlier, so that the client hears what was waited for.
+  base::Deadline DeadlineBefore(base::Deadline ends_at) const {
+    if (ends_at == base::Deadline::Infinite()) return DefaultDeadline();
+    const absl::Duration remaining = ends_at - Now();
     return DeadlineIn(remaining - std::clamp(remaining / 10, absl::ZeroDuration(), kAnswerTime));
   }
 
-  // Bytes admitted: of a request that is worked on, and of its answer until gRPC has taken it; given
+  // Bytes admitted: of a request that is worked on, and of its answer until it is sent; given
   // back by the destructor.
   class Admission final : public cql::ResultReceiver {
    public:
@@ -92,7 +79,7 @@ class CallContext {
           answer_bytes_(other.answer_bytes_),
           unfinished_bytes_(std::exchange(other.unfinished_bytes_, 0)),
           key_(other.key_),
-          call_(other.call_) {}
+          gone_(other.gone_) {}
     Admission& operator=(Admission&&) = delete;
     ~Admission() {
       EndPage();
@@ -129,7 +116,9 @@ class CallContext {
     // `turn` lives while the statement runs.
     void RunIn(CallLine::Turn* turn) { turn_ = turn; }
     void OnLong() override { turn_->BecomeLong(); }
-    bool IsGone() const override { return call_ != nullptr && call_->IsCancelled(); }
+    bool IsGone() const override {
+      return gone_ != nullptr && gone_->load(std::memory_order_relaxed);
+    }
     // The rows of the result take the place of what was reserved.
     void AddAnswer(const cql::QueryResult& result) {
       const auto* rows = std::get_if<cql::RowsResult>(&result.result);
@@ -155,15 +144,14 @@ class CallContext {
     }
 
     friend class CallContext;
-    Admission(CallContext* owner, int64_t bytes, uint64_t key,
-              const grpc::CallbackServerContext* call)
-        : owner_(owner), bytes_(bytes), key_(key), call_(call) {}
+    Admission(CallContext* owner, int64_t bytes, uint64_t key, const std::atomic<bool>* gone)
+        : owner_(owner), bytes_(bytes), key_(key), gone_(gone) {}
     CallContext* owner_ = nullptr;
     int64_t bytes_ = 0;
     int64_t answer_bytes_ = 0;  // of bytes_
     int64_t unfinished_bytes_ = 0;
     uint64_t key_ = 0;
-    const grpc::CallbackServerContext* call_ = nullptr;
+    const std::atomic<bool>* gone_ = nullptr;
     CallLine::Turn* turn_ = nullptr;
   };
   // This gives back the bytes that Admission::Release handed over.
@@ -172,14 +160,36 @@ class CallContext {
   static constexpr int64_t kSessionCallBytes = 1 << 10;
   static constexpr int64_t kCallBytes = 8 << 10;
   // A call is admitted before its login, so its account is Callers::KeyOf its credentials.
-  Admission Admit(int64_t bytes, uint64_t key, const grpc::CallbackServerContext* call) {
-    if (draining_.load(std::memory_order_relaxed)) return Admission();
-    if (node().liveness().has_withdrawn() && key != Callers::kOperatorKey) return Admission();
+  Admission Admit(int64_t bytes, uint64_t key, const std::atomic<bool>* gone) {
+    if (IsClosedTo(key)) return Admission();
     const int64_t held = Take(bytes, key);
     if (held <= options_.request_bytes_max || held == bytes || WasWithinShare(bytes, key))
-      return Admission(this, bytes, key, call);
+      return Admission(this, bytes, key, gone);
     Give(bytes, key);
     return Admission();
+  }
+
+  // Small requests would be admitted now.
+  bool HasRoom(uint64_t key) const {
+    return !IsClosedTo(key) &&
+           bytes_in_work_.load(std::memory_order_relaxed) <= options_.request_bytes_max / 2;
+  }
+
+  // The memory of messages that have not arrived whole, or that wait for their call to take them.
+  struct Arriving {
+    int64_t all = 0;
+    int64_t of_strangers = 0;
+  };
+  // Changes a call's part from `*held` to `now`, and returns whether it fits. A call that is alone always does. Large messages fit into
+  // request_bytes_max, small ones and those of a shared call into twice that, and those of strangers into an eighth.
+  bool HoldArriving(Arriving now, bool is_shared, Arriving* held) {
+    const int64_t all = arriving_bytes_ += now.all - held->all;
+    const int64_t of_strangers = stranger_bytes_ += now.of_strangers - held->of_strangers;
+    *held = now;
+    const bool is_large = !is_shared && now.all > static_cast<int64_t>(PlainRequest::kBytesMax);
+    return all == now.all ||
+           (all <= options_.request_bytes_max * (is_large ? 1 : 2) &&
+            (now.of_strangers == 0 || of_strangers <= options_.request_bytes_max / 8));
   }
 
   // Whoever can should not bring more.
@@ -200,7 +210,8 @@ class CallContext {
     return base::Overloaded("too many bytes of requests and responses in progress");
   }
 
-  // See ClientService::Drain.
+  // Refuses new requests (OVERLOADED: nothing applied) and waits, blocking, until those in work are
+  // answered: true, or `max` has passed.
   bool Drain(absl::Duration max) {
     draining_ = true;
     const absl::Time give_up = absl::Now() + max;
@@ -216,6 +227,18 @@ class CallContext {
   static constexpr absl::Duration kAnswerTime = absl::Milliseconds(100);
   static constexpr size_t kAccounts = 4096;
 
+  struct Shard {
+    Shard(const base::Clock& clock, RequestSlotsOptions slots) : line(clock, slots) {}
+    CallLine line;
+    PlainRequest plain_request;
+    ResponseWriter responses;
+  };
+  Shard& Here() { return *shards_[static_cast<size_t>(deps_.executor.current_shard())]; }
+
+  bool IsClosedTo(uint64_t key) const {
+    return draining_.load(std::memory_order_relaxed) ||
+           (node().liveness().has_withdrawn() && key != Callers::kOperatorKey);
+  }
   // Returns what all calls hold afterwards.
   int64_t Take(int64_t bytes, uint64_t key) {
     bytes_by_key_[key % kAccounts].fetch_add(bytes, std::memory_order_relaxed);
@@ -232,39 +255,14 @@ class CallContext {
   const ClientServiceOptions options_;
   const ClientServiceDeps deps_;
   cql::PointWrites* const point_writes_ = deps_.queries.point_writes();
-  const std::shared_ptr<Uploads> uploads_ =
-      std::make_shared<Uploads>(shard(0), options_.request_bytes_max, options_.stall_timeout);
-  Callers callers_{deps_, uploads_};
-  std::vector<ResultIds> result_ids_;             // one a shard
-  std::vector<std::unique_ptr<CallLine>> lines_;  // one a shard
-  std::atomic<uint32_t> next_shard_{0};
+  Callers callers_{deps_};
+  std::vector<std::unique_ptr<Shard>> shards_;
+  std::atomic<int64_t> arriving_bytes_ = 0;
+  std::atomic<int64_t> stranger_bytes_ = 0;  // of these
   std::atomic<int64_t> bytes_in_work_{0};
   std::atomic<int64_t> unfinished_bytes_{0};  // of pages that are being read
   std::array<std::atomic<int64_t>, kAccounts> bytes_by_key_ = {};
   std::atomic<bool> draining_{false};
 };
-
-// What goes with a page of an ExecuteRequest, beside its QueryResult.
-struct CallPage {
-  std::string paging_state;  // where it begins
-  // Those of the call's first page, which later pages get too. RunExecute sets them if they are null.
-  cql::ResultReceiver::Columns columns = nullptr;
-  ArrowArrays arrays = {};  // With ROW_FORMAT_ARROW, RunExecute moves the rows here.
-};
-
-// Run one request through the query processor, when its turn has come. `admission` holds the memory of the result.
-base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(CallContext& context,
-                                                        const tholos::v1::ExecuteRequest& request,
-                                                        CallPage& page, base::Deadline deadline,
-                                                        const Caller& caller,
-                                                        CallContext::Admission& admission);
-
-base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
-                                                      const tholos::v1::BatchRequest& request,
-                                                      base::Deadline deadline, const Caller& caller,
-                                                      CallContext::Admission& admission);
-
-// How the answer to `request` is to look. On the shard that makes it.
-ResponseOptions ResponseOptionsOf(CallContext& context, const tholos::v1::ExecuteRequest& request);
 
 }  // namespace tholos::node

@@ -14,27 +14,33 @@ constexpr int64_t kTakenCalls = 50;
 
 }  // namespace
 
-base::Task<CallLine::Turn> CallLine::Await(int64_t bytes, base::Deadline deadline) {
+bool CallLine::HasRoom() {
   if (slots_.Many() && clock_.Now() >= probe_after_) Probe();
   const base::Account account = base::CurrentOwner().account();
+  return !std::ranges::contains(lines_, account, &Line::account) && !slots_.Full(account);
+}
+
+CallLine::Turn CallLine::Take(int64_t bytes) {
+  const base::Account account = base::CurrentOwner().account();
+  slots_.Take(bytes, account);
+  return {this, bytes, clock_.Now(), account};
+}
+
+base::Task<CallLine::Turn> CallLine::Await(int64_t bytes, base::Deadline deadline) {
+  if (HasRoom()) co_return Take(bytes);
+  const base::Account account = base::CurrentOwner().account();
   auto line = std::ranges::find(lines_, account, &Line::account);
-  if (line == lines_.end() && !slots_.Full(account)) {
-    slots_.Take(bytes, account);
-  } else {
-    const base::MonotonicTime now = clock_.Now();
-    Waiting waiting{.bytes = bytes};
-    const std::pair place(deadline, next_place_++);
-    if (line == lines_.end()) line = lines_.insert(line, {account});
-    line->waiting.emplace(place, &waiting);
-    co_await waiting.decided.WaitUntil(
-        base::AdmissionDeadline(deadline - std::min(taken_, (deadline - now) / 2)));
-    if (!waiting.called) {
-      line->waiting.erase(place);
-      if (line->waiting.empty()) lines_.erase(line);
-      co_return Turn();
-    }
-  }
-  co_return Turn(this, bytes, clock_.Now(), account);
+  const base::MonotonicTime now = clock_.Now();
+  Waiting waiting{.bytes = bytes};
+  const std::pair place(deadline, next_place_++);
+  if (line == lines_.end()) line = lines_.insert(line, {account});
+  line->waiting.emplace(place, &waiting);
+  co_await waiting.decided.WaitUntil(
+      base::AdmissionDeadline(deadline - std::min(taken_, (deadline - now) / 2)));
+  if (waiting.called) co_return Turn(this, bytes, clock_.Now(), account);
+  line->waiting.erase(place);
+  if (line->waiting.empty()) lines_.erase(line);
+  co_return Turn();
 }
 
 void CallLine::Probe() {

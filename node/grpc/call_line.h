@@ -1,6 +1,6 @@
 // CallLine: the gRPC calls that run side by side on one shard, and those that wait for their turn.
 //
-// gRPC hands over every call that it gets, however many there are. As many of them run as the shard
+// The port takes every call that it gets, however many there are. As many of them run as the shard
 // has slots for (node/request_slots.h); the others wait by role, the earliest deadline first, and cost
 // nothing but their memory, which is bounded (CallContext::Admit). Whoever would have less time left
 // than calls take at present is refused instead.
@@ -52,6 +52,10 @@ class CallLine {
     base::MonotonicTime begun_;
     base::Account account_;
   };
+  // Whether a call of the current owner may run without waiting.
+  bool HasRoom();
+  // REQUIRES: HasRoom().
+  Turn Take(int64_t bytes);
   // None: it did not come in time.
   base::Task<Turn> Await(int64_t bytes, base::Deadline deadline);
 

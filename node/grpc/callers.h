@@ -1,14 +1,10 @@
-// Callers: who uses the client service, for the scheduler and for system_views.clients.
+// Callers: for whom the scheduler counts the work of a call.
 #pragma once
 
 #include <cstdint>
-#include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "base/mutex.h"
-#include "cql/clients.h"
 #include "node/grpc/client_service.h"
 
 namespace tholos::node {
@@ -18,26 +14,21 @@ class Callers {
  public:
   static constexpr uint64_t kOperatorKey = 0;
 
-  Callers(const ClientServiceDeps& deps, std::shared_ptr<Uploads> uploads)
-      : deps_(deps), uploads_(std::move(uploads)), owners_(deps.executor.shard_count()) {}
+  explicit Callers(const ClientServiceDeps& deps)
+      : deps_(deps), owners_(deps.executor.shard_count()) {}
 
   // Equal for equal credentials, whether or not they are valid. From any thread.
   static uint64_t KeyOf(const Claim& claim);
-  // Every unary call logs in. That is the work of its role if its credentials were valid before, and else that of logins.
+  base::WorkOwner OwnerOf(const Caller& caller, uint64_t key) const {
+    return key == kOperatorKey ? base::WorkOwner::Operator() : deps_.queries.OwnerOf(caller.who);
+  }
+  // A login is the work of its role if its credentials were valid before, and else that of logins.
   base::WorkOwner OwnerOfLogin(uint64_t key);
-  base::WorkOwner OwnerOf(uint64_t key, const Caller& caller);
-  // Lists the connection until it closes. Null for the socket file.
-  std::shared_ptr<cql::ConnectedClient> Show(const grpc::CallbackServerContext& call,
-                                             const std::string& peer, const Caller& caller);
+  void NoteLogin(uint64_t key, base::WorkOwner owner);
 
  private:
   const ClientServiceDeps deps_;
-  const std::shared_ptr<Uploads> uploads_;
   std::vector<absl::flat_hash_map<uint64_t, base::WorkOwner>> owners_;  // by shard and key
-  base::Mutex mutex_;
-  absl::flat_hash_map<std::string, std::shared_ptr<cql::ConnectedClient>> shown_
-      ABSL_GUARDED_BY(mutex_);                // by peer
-  size_t swept_ ABSL_GUARDED_BY(mutex_) = 0;  // how many the last sweep has left
 };
 
 }  // namespace tholos::node

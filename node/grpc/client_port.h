@@ -1,43 +1,64 @@
-// A port of the gRPC server. The node accepts the connections and hands them to gRPC, because
-// gRPC's own listener lets clients take all file descriptors, and stops for good when none is left.
+// ClientPort: the listening sockets of the gRPC server, its connections and its methods.
+//
+// Shard 0 accepts, and gives each connection to the shard that has the fewest. That shard does all its reading, TLS, HTTP/2 and writing
+// (rpc/grpc_socket.h).
 #pragma once
 
-#include <grpcpp/server_builder.h>
-
+#include <atomic>
+#include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
-#include "base/async/loop.h"
-#include "base/async/task.h"
-#include "node/grpc/uploads.h"
+#include "absl/container/flat_hash_map.h"
+#include "node/grpc/client_connection.h"
 #include "rpc/grpc_address.h"
 
 namespace tholos::node {
 
-// The constructor and the destructor block, so they must not run on a loop.
 class ClientPort {
  public:
-  // The local socket is for the operator, who may use descriptors that clients may not.
+  using Method = std::function<std::shared_ptr<ClientCall>(const CallStart&)>;
+  // The local socket has no TLS. It is for the operator, who may use descriptors that clients may not.
   enum class Kind : uint8_t { kTcp, kLocal };
-  // Takes the listening sockets and watches them on `loop`. The server of `acceptor` must be running,
-  // and must outlive this.
-  ClientPort(std::vector<int> sockets, base::Loop& loop,
-             std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor,
-             Uploads& uploads, Kind kind = Kind::kTcp);
-  ~ClientPort();
-  ClientPort(const ClientPort&) = delete;
-  ClientPort& operator=(const ClientPort&) = delete;
+
+  // The functions down to Stop block or precede Listen, so they must not run on a loop. `tls` may be null.
+  ClientPort(CallContext& context, const rpc::TlsContext* tls);
+  // `path` is "/SERVICE/METHOD".
+  void Add(std::string path, Method method);
+  // Takes the sockets.
+  void Listen(std::vector<int> sockets, Kind kind);
+  // Sends the clients away, closes what is open after `last_answers`, and returns when no call is left.
+  void Stop(absl::Duration last_answers);
+  // From any thread.
+  bool HasTcpConnection() const { return tcp_connections_.load(std::memory_order_relaxed) > 0; }
+
+  // These are for the connections.
+  CallContext& context() const { return context_; }
+  const rpc::TlsContext* tls() const { return tls_; }
+  const Method* Find(std::string_view path) const;
+  std::atomic<int64_t>& live_calls(int shard) { return shards_[shard].live_calls; }
+  void Remove(ClientConnection& connection);
 
  private:
-  // Replaces the watched sockets. It runs on the loop.
-  base::Task<void> Watch(std::vector<int> sockets);
-  void Accept(int listener, int fd);
+  struct alignas(64) Shard {
+    absl::flat_hash_map<const void*, std::unique_ptr<ClientConnection>> connections;
+    std::atomic<int> assigned = 0;  // also those that are on their way to the shard
+    std::atomic<int64_t> live_calls = 0;
+  };
 
-  base::Loop& loop_;
-  Uploads& uploads_;
-  const Kind kind_;
-  const std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
-  std::vector<std::unique_ptr<rpc::Listener>> listeners_;
+  // Runs `work` on the shard, and waits for it.
+  void RunOnShard(int shard, std::function<void()> work);
+  void ForEachConnection(void (ClientConnection::*work)());
+  void Accept(int fd, Kind kind);
+
+  CallContext& context_;
+  const rpc::TlsContext* const tls_;
+  absl::flat_hash_map<std::string, Method> methods_;
+  std::vector<Shard> shards_;
+  std::atomic<int> tcp_connections_ = 0;
+  std::vector<std::unique_ptr<rpc::Listener>> listeners_;  // on shard 0
+  int last_shard_ = 0;                                     // likewise
 };
 
 }  // namespace tholos::node

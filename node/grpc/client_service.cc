@@ -1,103 +1,51 @@
 #include "node/grpc/client_service.h"
 
-#include <optional>
+#include <functional>
 #include <utility>
 
-#include "base/async/scope.h"
-#include "base/errors.h"
-#include "node/grpc/call_context.h"
-#include "node/grpc/convert.h"
-#include "node/grpc/session_reactor.h"
+#include "base/status_macros.h"
+#include "node/grpc/session_call.h"
 #include "node/grpc/statement_call.h"
-#include "node/grpc/status.h"
 #include "node/grpc/topology.h"
 #include "node/grpc/watch_calls.h"
-#include "proto/tholos/v1/tholos.grpc.pb.h"
-#include "watch/service.h"
 
 namespace tholos::node {
 namespace {
 
-namespace pb = ::tholos::v1;
-
-// Session's messages are taken as bytes: gRPC would not tell one that does not parse from the end
-// of the stream.
-using Service = pb::Tholos::WithRawCallbackMethod_Session<
-    pb::Tholos::WithCallbackMethod_GetTopology<pb::Tholos::WithCallbackMethod_Watch<
-        pb::Tholos::WithCallbackMethod_WatchMany<pb::Tholos::Service>>>>;
-
-class ClientServiceImpl final : public ClientService, public Service {
- public:
-  ClientServiceImpl(ClientServiceOptions options, ClientServiceDeps deps)
-      : context_(options, deps) {
-    using enum StatementMethod;
-    for (const StatementMethod method : {kPrepare, kExecute, kBatch, kQuery}) {
-      const auto start = [this, method](grpc::CallbackServerContext* call) {
-        return StartStatement(context_, method, call);
-      };
-      MarkMethodStreamed(static_cast<int>(method), nullptr);
-      MarkMethodRawCallback(
-          static_cast<int>(method),
-          new grpc::internal::CallbackBidiHandler<grpc::ByteBuffer, grpc::ByteBuffer>(start));
-    }
-  }
-
-  grpc::Service& service() override { return *this; }
-  Uploads& uploads() override { return context_.uploads(); }
-  bool Drain(absl::Duration max) override {
-    context_.watch().EndStreams();
-    return context_.Drain(max);
-  }
-
-  grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Session(
-      grpc::CallbackServerContext* call) override {
-    return StartSession(context_, call);
-  }
-
-  WatchReactor* Watch(grpc::CallbackServerContext* call, const pb::WatchRequest* request) override {
-    return StartWatch(context_, *request, call);
-  }
-
-  WatchManyReactor* WatchMany(grpc::CallbackServerContext* call) override {
-    return StartWatchMany(context_, call);
-  }
-
-  // On shard 0, where what the node knows of its peers is.
-  grpc::ServerUnaryReactor* GetTopology(grpc::CallbackServerContext* call,
-                                        const pb::TopologyRequest* request,
-                                        pb::Topology* response) override {
-    auto* reactor = call->DefaultReactor();
-    base::SpawnDetached(context_.shard(0), RunTopology(reactor, *request, *response,
-                                                       context_.logins().ClaimOf(*call)));
-    return reactor;
-  }
-
- private:
-  // The messages live until the reactor is finished, which is the last thing this does.
-  base::Task<void> RunTopology(grpc::ServerUnaryReactor* reactor,
-                               const pb::TopologyRequest& request, pb::Topology& response,
-                               Claim claim) {
-    claim.cluster.clear();  // The response names this cluster.
-    const auto caller = co_await context_.logins().Identify(std::move(claim));
-    if (caller.ok()) {
-      FillTopology(context_.node(), request, &response);
-      response.set_time_micros(context_.ClusterMicros());
-    }
-    reactor->Finish(ToGrpcStatus(caller.status()));
-  }
-
-  CallContext context_;
-};
+// On shard 0, where what the node knows of its peers is.
+base::Task<absl::Status> ServeTopology(StreamCall& call) {
+  CallContext& context = call.context();
+  v1::TopologyRequest request;
+  THOLOS_CO_RETURN_IF_ERROR(co_await call.ReadOnly(&request));
+  Claim claim = call.claim();
+  claim.cluster.clear();  // The response names this cluster.
+  THOLOS_CO_RETURN_IF_ERROR((co_await context.logins().Identify(std::move(claim))).status());
+  call.Trust();
+  v1::Topology response;
+  FillTopology(context.node(), request, &response);
+  response.set_time_micros(context.ClusterMicros());
+  call.StartWrite(response.SerializeAsString());
+  co_return absl::OkStatus();
+}
 
 }  // namespace
 
-ResponseOptions ResponseOptionsOf(CallContext& context, const pb::ExecuteRequest& request) {
-  return {request.row_format(), request.skip_columns(), request.result_id(), &context.result_ids()};
-}
-
-std::unique_ptr<ClientService> ClientService::Make(ClientServiceOptions options,
-                                                   ClientServiceDeps deps) {
-  return std::make_unique<ClientServiceImpl>(options, deps);
+void AddClientService(ClientPort& port) {
+  using enum StreamMethod::Shard;
+  const std::string service = "/tholos.v1.Tholos/";
+  port.Add(service + "Prepare", std::bind_front(StartUnaryCall, RequestKind::kPrepare));
+  port.Add(service + "Execute", std::bind_front(StartUnaryCall, RequestKind::kExecute));
+  port.Add(service + "Batch", std::bind_front(StartUnaryCall, RequestKind::kBatch));
+  port.Add(service + "Session", StartSession);
+  AddStreamMethod(port, service + "Query", {.serve = ServeQuery, .shard = kNext});
+  AddStreamMethod(port, service + "GetTopology", {.serve = ServeTopology, .shard = kFirst});
+  AddStreamMethod(port, service + "Watch",
+                  {.serve = ServeWatch, .shard = kNext, .may_pause_reading = true});
+  AddStreamMethod(port, service + "WatchMany",
+                  {.serve = ServeWatchMany,
+                   .shard = kNext,
+                   .has_one_request = false,
+                   .may_pause_reading = true});
 }
 
 }  // namespace tholos::node

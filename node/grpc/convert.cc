@@ -2,69 +2,24 @@
 
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
-#include "base/check.h"
-#include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/protocol/result.h"
-#include "cql/rows.h"
 #include "node/grpc/values.h"
 #include "node/raw_values.h"
 
 namespace tholos::node {
-namespace {
 
 namespace pb = ::tholos::v1;
 
-constexpr uint32_t kPageSizeMax = 100'000;
-
-absl::StatusOr<coordinator::ConsistencyLevel> ToConsistency(pb::Consistency consistency) {
-  if (consistency == pb::CONSISTENCY_UNSPECIFIED) return coordinator::ConsistencyLevel::kQuorum;
-  auto level = coordinator::ConsistencyFromNumber(static_cast<uint32_t>(consistency) - 1);
+absl::StatusOr<coordinator::ConsistencyLevel> ToConsistency(int32_t number) {
+  if (number == pb::CONSISTENCY_UNSPECIFIED) return coordinator::ConsistencyLevel::kQuorum;
+  auto level = coordinator::ConsistencyFromNumber(static_cast<uint32_t>(number) - 1);
   if (level.ok()) return level;
-  return base::InvalidRequest(base::StrCat("consistency: there is no level with the number ",
-                                           static_cast<int>(consistency)));
+  return base::InvalidRequest(
+      base::StrCat("consistency: there is no level with the number ", number));
 }
-
-void ToColumns(const cql::RowsResult& rows, const ResponseOptions& options, pb::RowsPage* out) {
-  if (options.skip_columns) return;
-  if (!options.result_id.empty()) {
-    const std::string& id = options.result_ids->Of(rows.columns);
-    if (id == options.result_id) return;
-    out->set_result_id(id);
-  }
-  for (const cql::ResultColumn& column : *rows.columns) ToColumn(column, out->add_columns());
-}
-
-void ToRowsPage(cql::RowsResult rows, const ResponseOptions& options, pb::RowsPage* out) {
-  ToColumns(rows, options, out);
-  out->set_row_count(rows.row_count);
-  out->set_paging_state(std::move(rows.paging_state));
-  if (options.format == pb::ROW_FORMAT_RAW) {
-    out->set_raw_rows(std::move(rows.rows));
-    return;
-  }
-  if (options.format == pb::ROW_FORMAT_ARROW) {
-    THOLOS_CHECK(options.arrays != nullptr);
-    out->mutable_arrays()->Swap(options.arrays);
-    return;
-  }
-  out->mutable_rows()->Reserve(static_cast<int>(rows.row_count));
-  cql::RowsReader reader(rows);
-  for (uint32_t i = 0; i < rows.row_count; ++i) {
-    pb::Row* out_row = out->add_rows();
-    out_row->mutable_values()->Reserve(static_cast<int>(rows.columns->size()));
-    for (const cql::ResultColumn& column : *rows.columns) {
-      pb::Value* out_value = out_row->add_values();
-      const std::optional<std::string_view> value = reader.Next();
-      if (value.has_value()) ToTypedValue(column.type, *value, out_value);
-    }
-  }
-}
-
-}  // namespace
 
 absl::StatusOr<cql::BoundValue> ToBoundValue(const pb::Value& value) {
   cql::BoundValue bound;
@@ -111,7 +66,6 @@ absl::StatusOr<std::vector<cql::BoundValue>> ToBoundValues(
 }
 
 absl::StatusOr<uint32_t> ToAttempt(uint32_t attempt) {
-  constexpr uint32_t kAttemptsMax = 32;
   if (attempt <= kAttemptsMax) return attempt;
   return base::InvalidRequest(base::StrCat("attempt ", attempt, " is more than ", kAttemptsMax));
 }
@@ -202,91 +156,6 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
   return options;
 }
 
-namespace {
-
-constexpr size_t kPointValueBytesMax = 64 << 10;
-
-// False if the request is invalid, or has an option that only the general path knows.
-template <typename Request>
-bool ToPointOptions(const Request& request, cql::PointWrite* out) {
-  if (request.tracing() || request.timestamp() == data::kNoTimestamp ||
-      request.row_format() == pb::ROW_FORMAT_ARROW)
-    return false;
-  const auto consistency = ToConsistency(request.consistency());
-  const auto id = ToRequestId(request.request_id());
-  coordinator::ConsistencyLevel serial{};
-  if (!consistency.ok() || !id.ok() || !ToAttempt(request.attempt()).ok() ||
-      !ToSerialConsistency(request.serial_consistency(), &serial).ok())
-    return false;
-  out->consistency = *consistency;
-  if (request.has_timestamp()) out->timestamp = request.timestamp();
-  out->request_id = *id;
-  out->request_time = request.request_time();
-  return true;
-}
-
-// Likewise. `*out` refers to the statement.
-template <typename Statement>
-bool ToPointStatement(const Statement& statement, cql::PointStatement* out) {
-  *out = {statement.prepared_id(), statement.raw_values(), statement.parameters_id()};
-  return statement.has_prepared_id() && statement.values().empty() &&
-         out->values.size() <= kPointValueBytesMax && ToParametersId(statement).ok();
-}
-
-bool ToPointRequest(const pb::ExecuteRequest& request, cql::PointStatement* statement,
-                    cql::PointWrite* write) {
-  write->statements = {statement, 1};
-  return ToPointStatement(request, statement) && request.paging_state().empty() &&
-         !request.has_token_range() && request.page_size() <= kPageSizeMax &&
-         ToPointOptions(request, write);
-}
-
-}  // namespace
-
-const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
-                                     const pb::ExecuteRequest& request,
-                                     const cql::auth::Identity& who) {
-  constexpr size_t kValuesMax = 64;
-  cql::PointStatement statement;
-  cql::PointWrite options;
-  if (!ToPointRequest(request, &statement, &options)) return nullptr;
-  absl::InlinedVector<std::string_view, 16> values;
-  for (base::Reader in(statement.values); !in.AtEnd();) {
-    // The lengths of null and unset are beyond any request.
-    const std::string_view prefix = in.Raw(sizeof(uint32_t));
-    if (in.ok()) values.push_back(in.Raw(base::LoadBigEndian32(prefix.begin())));
-    if (!in.ok() || values.size() > kValuesMax) return nullptr;
-  }
-  return queries.ExecuteAtOnce(
-      {statement.id, values, options.consistency, request.page_size(), statement.parameters_id},
-      who);
-}
-
-std::optional<base::Task<absl::Status>> StartPointWrite(const pb::ExecuteRequest& request,
-                                                        const PointCall& call) {
-  cql::PointStatement statement;
-  cql::PointWrite write{.deadline = call.deadline, .client = call.client};
-  if (!ToPointRequest(request, &statement, &write)) return std::nullopt;
-  return call.writes.StartWrite(write, call.who, call.warnings);
-}
-
-std::optional<base::Task<absl::Status>> StartPointWrite(const pb::BatchRequest& request,
-                                                        const PointCall& call) {
-  cql::PointWrite write{.deadline = call.deadline, .client = call.client};
-  if (request.kind() == pb::BatchRequest::LOGGED) write.batch = cql::BatchType::kLogged;
-  if (request.kind() == pb::BatchRequest::UNLOGGED) write.batch = cql::BatchType::kUnlogged;
-  if (!write.batch.has_value() || !ToPointOptions(request, &write)) return std::nullopt;
-  absl::InlinedVector<cql::PointStatement, 32> statements;
-  size_t bytes = 0;
-  for (const pb::BatchStatement& statement : request.statements()) {
-    bytes += statement.prepared_id().size() + statement.raw_values().size();
-    if (!ToPointStatement(statement, &statements.emplace_back()) || bytes > kPointValueBytesMax)
-      return std::nullopt;
-  }
-  write.statements = statements;
-  return call.writes.StartWrite(write, call.who, call.warnings);
-}
-
 void ToColumn(const cql::ResultColumn& column, pb::Column* out) {
   out->set_keyspace(column.keyspace);
   out->set_table(column.table);
@@ -305,23 +174,6 @@ void ToPrepareResponse(const cql::PreparedStatementInfo& info, pb::PrepareRespon
   for (const auto& column : info.parameters) ToColumn(column, out->add_parameters());
   for (const auto& column : info.result_columns) ToColumn(column, out->add_result_columns());
   for (uint16_t index : info.partition_key_indexes) out->add_partition_key_indexes(index);
-}
-
-void ToExecuteResponse(cql::QueryResult result, const ResponseOptions& options,
-                       pb::ExecuteResponse* out) {
-  for (std::string& warning : result.warnings) out->add_warnings(std::move(warning));
-  if (result.tracing_id) out->set_tracing_id(std::string(result.tracing_id->AsBytes()));
-  if (auto* rows = std::get_if<cql::RowsResult>(&result.result)) {
-    ToRowsPage(std::move(*rows), options, out->mutable_rows());
-  } else if (auto* keyspace = std::get_if<cql::SetKeyspaceResult>(&result.result)) {
-    out->set_set_keyspace(std::move(keyspace->keyspace));
-  } else if (auto* change = std::get_if<cql::SchemaChangeResult>(&result.result)) {
-    pb::SchemaChange* message = out->mutable_schema_change();
-    message->set_change(std::move(change->change));
-    message->set_target(std::move(change->target));
-    message->set_keyspace(std::move(change->keyspace));
-    message->set_name(std::move(change->name));
-  }
 }
 
 }  // namespace tholos::node

@@ -5,6 +5,7 @@
 #include "cql/rows.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/grpc/plain_request.h"
 #include "node/grpc/status.h"
 #include "node/raw_values.h"
 
@@ -80,20 +81,14 @@ TEST(Requests, CarryTheirOptions) {
 }
 
 TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
-  struct Recorder final : cql::PointWrites {
-    std::optional<base::Task<absl::Status>> StartWrite(const cql::PointWrite& write,
-                                                       const cql::auth::Identity&,
-                                                       std::vector<std::string>*) override {
-      last = write;
-      statements.assign(write.statements.begin(), write.statements.end());
-      return base::Task<absl::Status>::Ready(absl::OkStatus());
-    }
-    cql::PointWrite last;
-    std::vector<cql::PointStatement> statements;
-  } writes;
-  const auto starts = [&](const auto& request) {
-    return StartPointWrite(request, {writes, base::Deadline::Infinite(), {}}).has_value();
+  PlainRequest parsed;
+  std::string bytes;
+  const auto starts = [&]<typename Request>(const Request& request) {
+    bytes = request.SerializeAsString();
+    return std::is_same_v<Request, pb::BatchRequest> ? parsed.ParseBatch(bytes)
+                                                     : parsed.ParseExecute(bytes);
   };
+  const cql::PointWrite& write = parsed.AsWrite(base::Deadline::Infinite(), "");
   pb::ExecuteRequest plain;
   plain.set_prepared_id("id");
   plain.set_raw_values(Raw("abc") + std::string(kUnset) + std::string(kNull) + Raw(""));
@@ -101,11 +96,11 @@ TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
   plain.set_parameters_id(9);
   plain.set_request_id(std::string(16, 'x'));
   ASSERT_TRUE(starts(plain));
-  EXPECT_EQ(writes.statements.at(0).values, plain.raw_values());
-  EXPECT_EQ(writes.last.batch, std::nullopt);
-  EXPECT_EQ(writes.last.timestamp, 5);
-  EXPECT_EQ(writes.statements.at(0).parameters_id, 9U);
-  EXPECT_TRUE(writes.last.request_id.has_value());
+  EXPECT_EQ(write.statements[0].values, plain.raw_values());
+  EXPECT_EQ(write.batch, std::nullopt);
+  EXPECT_EQ(write.timestamp, 5);
+  EXPECT_EQ(write.statements[0].parameters_id, 9U);
+  EXPECT_TRUE(write.request_id.has_value());
 
   const std::vector<void (*)(pb::ExecuteRequest&)> changes = {
       [](pb::ExecuteRequest& r) { r.set_query("text"); },
@@ -126,8 +121,8 @@ TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
   batch.set_kind(pb::BatchRequest::UNLOGGED);
   for (const char* id : {"one", "two"}) batch.add_statements()->set_prepared_id(id);
   ASSERT_TRUE(starts(batch));
-  EXPECT_EQ(writes.last.batch, cql::BatchType::kUnlogged);
-  EXPECT_EQ(writes.statements.at(1).id, "two");
+  EXPECT_EQ(write.batch, cql::BatchType::kUnlogged);
+  EXPECT_EQ(write.statements[1].id, "two");
   batch.add_statements()->set_query("text");
   EXPECT_FALSE(starts(batch));
 }
@@ -159,26 +154,55 @@ cql::QueryResult OneRow(std::string_view column) {
   return {.result = std::move(rows)};
 }
 
+// The writer's bytes are those that Protobuf makes of the same message.
+void ToExecuteResponse(const cql::QueryResult& result, const ResponseOptions& options,
+                       pb::ExecuteResponse* out) {
+  static ResponseWriter writer;
+  std::string bytes;
+  writer.Append(result, options, &bytes);
+  ASSERT_TRUE(out->ParseFromString(bytes));
+  EXPECT_TRUE(out->SerializeAsString() == bytes);
+}
+
+TEST(Results, HaveTheirRowsAtEverySizeInBothFormats) {
+  for (size_t size = 0; size < 40'000;
+       size += size % 16'384 < 200 || size % 16'384 > 16'300 ? 1 : 97) {
+    cql::QueryResult result = OneRow("a");
+    auto& rows = std::get<cql::RowsResult>(result.result);
+    cql::AddRow({std::nullopt}, &rows);
+    cql::AddRow({std::string(size, 't')}, &rows);
+    rows.paging_state = "next";
+    pb::ExecuteResponse typed;
+    ToExecuteResponse(result, {}, &typed);
+    ASSERT_EQ(typed.rows().rows_size(), 3);
+    EXPECT_EQ(typed.rows().rows(1).values(0).kind_case(), pb::Value::KIND_NOT_SET);
+    EXPECT_EQ(typed.rows().rows(2).values(0).text().size(), size);
+    pb::ExecuteResponse raw;
+    ToExecuteResponse(result, {.format = pb::ROW_FORMAT_RAW, .skip_columns = true}, &raw);
+    EXPECT_TRUE(raw.rows().raw_rows() == rows.rows && raw.rows().columns().empty());
+    EXPECT_EQ(raw.rows().row_count(), 3u);
+    EXPECT_EQ(raw.rows().paging_state(), "next");
+  }
+}
+
 TEST(ResultIds, LeaveOutColumnsThatTheClientHas) {
-  ResultIds ids;
   pb::PrepareResponse prepared;
   ToPrepareResponse(
       {.id = "i", .result_columns = *std::get<cql::RowsResult>(OneRow("a").result).columns},
       &prepared);
   ASSERT_FALSE(prepared.result_id().empty());
   pb::ExecuteResponse same;
-  ToExecuteResponse(OneRow("a"), {.result_id = prepared.result_id(), .result_ids = &ids}, &same);
+  ToExecuteResponse(OneRow("a"), {.result_id = prepared.result_id()}, &same);
   EXPECT_EQ(same.rows().columns_size(), 0);
   EXPECT_EQ(same.rows().result_id(), "");
   EXPECT_EQ(same.rows().rows(0).values(0).text(), "x");
   pb::ExecuteResponse other;
-  ToExecuteResponse(OneRow("b"), {.result_id = prepared.result_id(), .result_ids = &ids}, &other);
+  ToExecuteResponse(OneRow("b"), {.result_id = prepared.result_id()}, &other);
   ASSERT_EQ(other.rows().columns_size(), 1);
   EXPECT_EQ(other.rows().columns(0).name(), "b");
   EXPECT_NE(other.rows().result_id(), prepared.result_id());
   pb::ExecuteResponse again;
-  ToExecuteResponse(OneRow("b"), {.result_id = other.rows().result_id(), .result_ids = &ids},
-                    &again);
+  ToExecuteResponse(OneRow("b"), {.result_id = other.rows().result_id()}, &again);
   EXPECT_EQ(again.rows().columns_size(), 0);
 }
 
@@ -189,17 +213,17 @@ TEST(Results, TellOfWarningsAndTraces) {
   id.bytes[3] = 7;
   result.tracing_id = id;
   pb::ExecuteResponse response;
-  ToExecuteResponse(std::move(result), {}, &response);
+  ToExecuteResponse(result, {}, &response);
   EXPECT_THAT(response.warnings(), ElementsAre("slow"));
   EXPECT_EQ(response.tracing_id(), id.AsBytes());
   EXPECT_EQ(response.result_case(), pb::ExecuteResponse::RESULT_NOT_SET);
 }
 
 pb::ErrorDetail DetailOf(const base::RequestError& error, std::string_view message = "m") {
-  const grpc::Status status = ToGrpcStatus(base::MakeRequestError(error, message));
+  const rpc::GrpcStatus status = ToGrpcStatus(base::MakeRequestError(error, message));
   pb::RpcStatus details;
-  EXPECT_TRUE(details.ParseFromString(status.error_details()));
-  EXPECT_EQ(details.code(), static_cast<int>(status.error_code()));
+  EXPECT_TRUE(details.ParseFromString(status.details));
+  EXPECT_EQ(details.code(), static_cast<int>(status.code));
   EXPECT_EQ(details.message(), message);
   pb::ErrorDetail detail;
   EXPECT_EQ(details.details_size(), 1);
@@ -269,16 +293,16 @@ TEST(Errors, LongOnesFitIntoATrailer) {
   std::string letters;
   while (letters.size() < 100'000) letters += "ž";
   for (const std::string& message : {std::string(100'000, 'x'), letters, "x" + letters}) {
-    const grpc::Status status = ToGrpcStatus(base::MakeRequestError(error, message));
-    EXPECT_EQ(status.error_code(), grpc::StatusCode::ABORTED);
+    const rpc::GrpcStatus status = ToGrpcStatus(base::MakeRequestError(error, message));
+    EXPECT_EQ(status.code, absl::StatusCode::kAborted);
     const size_t escaped = message[0] == 'x' && message[1] == 'x' ? 1 : 3;
-    EXPECT_LE(status.error_message().size() * escaped, 2010u);
-    EXPECT_GT(status.error_message().size() * escaped, 1900u);
-    EXPECT_TRUE(status.error_message().ends_with("..."));
-    EXPECT_LE(status.error_details().size(), 3000u);
+    EXPECT_LE(status.message.size() * escaped, 2010u);
+    EXPECT_GT(status.message.size() * escaped, 1900u);
+    EXPECT_TRUE(status.message.ends_with("..."));
+    EXPECT_LE(status.details.size(), 3000u);
     pb::RpcStatus details;
-    ASSERT_TRUE(details.ParseFromString(status.error_details()));
-    EXPECT_EQ(details.message(), status.error_message());
+    ASSERT_TRUE(details.ParseFromString(status.details));
+    EXPECT_EQ(details.message(), status.message);
     pb::ErrorDetail detail;
     ASSERT_TRUE(details.details(0).UnpackTo(&detail));
     EXPECT_EQ(detail.failures(), 64u);
@@ -296,9 +320,9 @@ TEST(Errors, OfFunctionsAreInvalidRequests) {
 }
 
 TEST(Errors, OfNoRequestHaveNoDetail) {
-  const grpc::Status status = ToGrpcStatus(absl::InternalError("x"));
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::INTERNAL);
-  EXPECT_EQ(status.error_details(), "");
+  const rpc::GrpcStatus status = ToGrpcStatus(absl::InternalError("x"));
+  EXPECT_EQ(status.code, absl::StatusCode::kInternal);
+  EXPECT_EQ(status.details, "");
 }
 
 }  // namespace

@@ -21,8 +21,6 @@ constexpr absl::Duration kStatusCheckTimeout = absl::Milliseconds(500);
 constexpr std::string_view kBasic = "Basic ";
 constexpr char kBearer[] = "Bearer ";
 constexpr size_t kBearerBytes = sizeof(kBearer) - 1;
-constexpr char kClusterKey[] = "tholos-cluster-bin";
-constexpr char kCommonName[] = "x509_common_name";
 
 // As SASL PLAIN has them. Names and passwords may both have colons, so each reading that names a role counts, the longest name first.
 absl::StatusOr<std::vector<std::string>> TokensOf(std::string_view authorization,
@@ -50,45 +48,16 @@ absl::StatusOr<std::vector<std::string>> TokensOf(std::string_view authorization
   return tokens;
 }
 
-// "ipv4:10.0.0.1:50123" or "ipv6:%5B::1%5D:50123"; "unix:...": this machine.
-std::string HostOf(std::string_view peer) {
-  if (IsLocalSocket(peer)) return "127.0.0.1";
-  const size_t scheme = peer.find(':');
-  const size_t port = peer.rfind(':');
-  if (scheme == std::string_view::npos || port <= scheme) return std::string(peer);
-  std::string_view host = peer.substr(scheme + 1, port - scheme - 1);
-  if (host.starts_with("%5B") && host.ends_with("%5D")) host = host.substr(3, host.size() - 6);
-  return std::string(host);
-}
-
 }  // namespace
-
-Claim Logins::ClaimOf(grpc::CallbackServerContext& call) const {
-  Claim claim{.peer = call.peer()};
-  const auto& metadata = call.client_metadata();
-  if (const auto found = metadata.find("authorization"); found != metadata.end())
-    claim.authorization.assign(found->second.data(), found->second.size());
-  if (const auto found = metadata.find(kClusterKey); found != metadata.end()) {
-    claim.cluster.assign(found->second.data(), found->second.size());
-    if (claim.cluster.empty()) call.AddInitialMetadata(kClusterKey, deps_.cluster_id.Get());
-  }
-  // A name of a certificate that was not verified is none of these.
-  const auto context = call.auth_context();
-  if (context != nullptr && context->IsPeerAuthenticated()) {
-    for (const grpc::string_ref& name : context->FindPropertyValues(kCommonName))
-      claim.certificate.assign(name.data(), name.size());
-  }
-  return claim;
-}
 
 base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
   // This node has taken over an address. The error sends the client to its other nodes.
   if (!claim.cluster.empty() && claim.cluster != deps_.cluster_name &&
       !deps_.cluster_id.Matches(claim.cluster))
     co_return base::Overloaded("this node belongs to another cluster");
-  Caller caller{HostOf(claim.peer), cql::auth::Identity::Role(cql::auth::Identity::kAnonymous)};
+  Caller caller{claim.host, cql::auth::Identity::Role(cql::auth::Identity::kAnonymous)};
   // Where nobody is asked who he is, nobody is refused for what he says.
-  if (deps_.authenticator.class_name().empty()) co_return caller;
+  if (!asks_for_logins_) co_return caller;
   if (absl::StartsWithIgnoreCase(claim.authorization, kBearer)) {
     absl::StatusOr<std::string> named =
         co_await RoleOfToken(claim.authorization.substr(kBearerBytes));
@@ -101,7 +70,7 @@ base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
                                                *std::move(named), caller.host));
   } else if (!claim.authorization.empty()) {
     THOLOS_CO_ASSIGN_OR_RETURN(caller.who, co_await CheckBasic(claim.authorization, caller.host));
-  } else if (IsLocalSocket(claim.peer)) {
+  } else if (claim.is_local_socket) {
     caller.who = cql::auth::Identity::Node();
   } else if (deps_.certificates_are_roles && !claim.certificate.empty()) {
     const auto role = co_await deps_.authenticator.AuthenticateCertificate(
@@ -136,7 +105,7 @@ base::Task<absl::Status> Logins::CheckAnonymous() const {
 }
 
 base::Task<bool> Logins::AdmitsAnonymous() const {
-  if (deps_.authenticator.class_name().empty()) co_return false;
+  if (!asks_for_logins_) co_return false;
   co_return (co_await deps_.roles.AdmitAnonymous(deps_.clock.Now() + kStatusCheckTimeout)).ok();
 }
 

@@ -8,8 +8,6 @@
 // decided by the plan of its statement (cql/auth/roles.h), or by admin_rights.h.
 #pragma once
 
-#include <grpcpp/server_context.h>
-
 #include <string>
 
 #include "absl/status/status.h"
@@ -26,15 +24,13 @@ namespace tholos::node {
 
 // What a call says of itself.
 struct Claim {
-  std::string peer;           // as gRPC names it
+  std::string host;
+  bool is_local_socket = false;
   std::string authorization;  // empty: none
   std::string certificate;    // the name in the client's, which was verified; empty: none
   std::string call = {};      // what he asks for, for the audit log; empty: not said
   std::string cluster = {};   // the id or name of the cluster that the client means; empty: any
 };
-
-// `peer` is as gRPC names it.
-inline bool IsLocalSocket(std::string_view peer) { return peer.starts_with("unix:"); }
 
 struct Caller {
   std::string host;
@@ -61,8 +57,11 @@ class Logins {
   };
   explicit Logins(Deps deps) : deps_(std::move(deps)) {}
 
-  // Before the response begins. A call with an empty `tholos-cluster-bin` gets the value to send from then on. Any thread.
-  Claim ClaimOf(grpc::CallbackServerContext& call) const;
+  bool asks_for_logins() const { return asks_for_logins_; }
+  // What logins are decided by on this shard. It is null if nobody is asked for one.
+  cluster::RoleBook::Ptr book() const { return asks_for_logins_ ? deps_.roles.book() : nullptr; }
+  std::string cluster_id() const { return deps_.cluster_id.Get(); }
+
   // kUnauthenticated: he is not whom he says. kPermissionDenied: he says nothing, and there is no role for
   // such people.
   base::Task<absl::StatusOr<Caller>> Identify(Claim claim);
@@ -82,6 +81,7 @@ class Logins {
   void Refused(const Caller& caller, std::string call, const absl::Status& why) const;
 
   const Deps deps_;
+  const bool asks_for_logins_ = !deps_.authenticator.class_name().empty();
 };
 
 }  // namespace tholos::node

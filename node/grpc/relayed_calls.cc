@@ -85,6 +85,10 @@ RelayedCalls::RelayedCalls(RuntimeSettings& settings, ProcessLog& log,
   });
 }
 
+bool RelayedCalls::Has(const google::protobuf::Descriptor& request) const {
+  return calls_.contains(std::string(request.name()));
+}
+
 base::Task<absl::Status> RelayedCalls::Run(std::string host_id, const Message& request,
                                            Message& response) {
   Node& node = *node_;

@@ -14,8 +14,9 @@
 #include "node/process_stats.h"
 
 namespace google::protobuf {
+class Descriptor;
 class Message;
-}
+}  // namespace google::protobuf
 
 namespace tholos::node {
 
@@ -30,6 +31,7 @@ class RelayedCalls {
   // Until then, relayed calls are refused.
   void Attach(Node& node) { node_ = &node; }
 
+  bool Has(const google::protobuf::Descriptor& request) const;
   // With an empty `host_id` it runs here. The messages outlive the task.
   base::Task<absl::Status> Run(std::string host_id, const Message& request, Message& response);
   // For NodeOptions::run_relayed_call.

@@ -1,14 +1,8 @@
 #include "node/grpc/server.h"
 
-#include <grpcpp/ext/proto_server_reflection_plugin.h>
-#include <grpcpp/health_check_service_interface.h>
-#include <grpcpp/security/tls_certificate_provider.h>
-#include <grpcpp/security/tls_credentials_options.h>
-#include <grpcpp/server_builder.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -17,120 +11,64 @@
 #include "base/real/block_on.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "node/grpc/checked_certificates.h"
 #include "node/grpc/client_port.h"
+#include "node/grpc/standard_services.h"
 #include "node/listen.h"
 #include "rpc/tls/reload.h"
+#include "watch/service.h"
 
 namespace tholos::node {
 namespace {
 
-constexpr int kRequestBytesMax = 64 << 20;
-// Clients send calls until they see that the node is unhealthy. Refusing those would use up their retry budget, and gRPC cancels any
-// that arrives after its shutdown has begun, which a client cannot safely retry. So the node goes on serving for this long.
+// Clients send calls until they see that the node is unhealthy. Refusing those would use up their retry budget.
+// So the node goes on serving for this long.
 constexpr absl::Duration kUnhealthyNotice = absl::Seconds(1);
 constexpr absl::Duration kDrain = absl::Seconds(5);
 // For answers on their way out. A client that does not read would hold the server up for longer.
-constexpr std::chrono::milliseconds kLastAnswers{100};
+constexpr absl::Duration kLastAnswers = absl::Milliseconds(100);
 
-// For the copies, which a job keeps current.
-constexpr unsigned kCertificateCheckSeconds = 1;
 // What the address of a socket in the file system can hold.
 constexpr size_t kSocketPathMax = sizeof(sockaddr_un::sun_path) - 1;
-
-grpc_ssl_client_certificate_request_type Asks(rpc::PeerCertificate certificates) {
-  switch (certificates) {
-    case rpc::PeerCertificate::kNotAsked:
-      return GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE;
-    case rpc::PeerCertificate::kIfShown:
-      return GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY;
-    case rpc::PeerCertificate::kRequired:
-      return GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY;
-  }
-  return GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE;
-}
-
-std::shared_ptr<grpc::ServerCredentials> Credentials(const rpc::TlsFiles& files,
-                                                     rpc::PeerCertificate certificates) {
-  namespace tls = grpc::experimental;
-  tls::TlsServerCredentialsOptions options(std::make_shared<tls::FileWatcherCertificateProvider>(
-      files.key, files.certificate, files.authority, kCertificateCheckSeconds));
-  options.watch_root_certs();
-  options.watch_identity_key_cert_pairs();
-  options.set_cert_request_type(Asks(certificates));
-  return tls::TlsServerCredentials(options);
-}
 
 }  // namespace
 
 class ClientServer::Impl {
  public:
   Impl(ClientServiceOptions options, ClientServiceDeps client, AdminServiceDeps admin,
-       base::Metrics& metrics)
+       std::unique_ptr<rpc::TlsContext> tls, base::Metrics& metrics)
       : executor_(client.executor),
         log_(admin.log),
-        client_(ClientService::Make(options, client)),
+        tls_(std::move(tls)),
+        context_(options, client),
         jobs_(metrics, admin.log) {
     admin.stop_clients = [this] { StopClients(); };
-    admin_ = MakeAdminService(std::move(admin));
+    AddClientService(port_);
+    AddAdminService(port_, std::move(admin));
+    AddReflection(port_);
+    base::BlockOn(executor_.shard(0), StartJobs());
   }
 
   absl::Status Start(const Options& options) {
-    const base::Endpoint& listen = options.listen;
-    std::shared_ptr<grpc::ServerCredentials> credentials = grpc::InsecureServerCredentials();
-    if (!options.tls.certificate.empty()) {
-      THOLOS_RETURN_IF_ERROR(certificates_.emplace(options.tls, options.certificates).Refresh());
-      credentials = Credentials(certificates_->copies(), options.certificates);
-      base::BlockOn(executor_.shard(0), StartJobs());
+    auto listening = rpc::ListenOn(options.listen);
+    if (!listening.ok()) {
+      return absl::FailedPreconditionError(
+          base::StrCat("cannot listen for clients on ", options.listen.ToString(),
+                       ": the address is in use or not this machine's"));
     }
-    grpc::EnableDefaultHealthCheckService(true);
-    grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-    grpc::ServerBuilder builder;
-    const absl::Status cannot_listen = absl::FailedPreconditionError(
-        base::StrCat("cannot listen for clients on ", listen.ToString(),
-                     ": the address is in use or not this machine's"));
-    auto listening = rpc::ListenOn(listen);
-    if (!listening.ok()) return cannot_listen;
-    auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
-        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, credentials);
-    builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
-    builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
-    builder.SetMaxReceiveMessageSize(kRequestBytesMax);
-    builder.RegisterService(&client_->service());
-    builder.RegisterService(admin_.get());
-    auto local_acceptor = builder.experimental().AddExternalConnectionAcceptor(
-        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
-        grpc::InsecureServerCredentials());
-    server_ = builder.BuildAndStart();
-    if (server_ == nullptr) {
-      for (const int fd : listening->fds) close(fd);
-      return cannot_listen;
-    }
-    port_.emplace(std::move(listening->fds), executor_.shard(0), std::move(acceptor),
-                  client_->uploads());
-    if (!options.socket.empty() && options.socket.size() <= kSocketPathMax) {
-      THOLOS_ASSIGN_OR_RETURN(const int fd, ListenOnPath(options.socket));
-      socket_path_ = options.socket;
-      local_port_.emplace(std::vector{fd}, executor_.shard(0), std::move(local_acceptor),
-                          client_->uploads(), ClientPort::Kind::kLocal);
-    }
-    // By name, too, as probes ask; "" is the whole server.
-    for (const char* service : {"tholos.v1.Tholos", "tholos.v1.Admin"}) {
-      server_->GetHealthCheckService()->SetServingStatus(service, true);
-    }
+    port_.Listen(std::move(listening->fds), ClientPort::Kind::kTcp);
+    if (options.socket.empty() || options.socket.size() > kSocketPathMax) return absl::OkStatus();
+    THOLOS_ASSIGN_OR_RETURN(const int fd, ListenOnPath(options.socket));
+    socket_path_ = options.socket;
+    port_.Listen({fd}, ClientPort::Kind::kLocal);
     return absl::OkStatus();
   }
 
   ~Impl() {
-    if (certificates_.has_value()) base::BlockOn(executor_.shard(0), StopJobs());
-    if (server_ == nullptr) return;
-    server_->GetHealthCheckService()->SetServingStatus(false);
+    base::BlockOn(executor_.shard(0), StopJobs());
+    Limit(HealthService::State::kStopping);
     StopClients();
-    port_.reset();
-    local_port_.reset();
     if (!socket_path_.empty()) unlink(socket_path_.c_str());
-    server_->Shutdown(std::chrono::system_clock::now() + kLastAnswers);
-    server_->Wait();
+    port_.Stop(kLastAnswers);
   }
 
   void SkipNotice() {
@@ -139,48 +77,44 @@ class ClientServer::Impl {
 
   void ReportHealthy(bool healthy) {
     const std::lock_guard lock(health_mutex_);
-    for (const char* service : {"", "tholos.v1.Tholos"}) {
-      server_->GetHealthCheckService()->SetServingStatus(service, healthy && !stopped_);
-    }
+    health_.Report(healthy ? best_state_ : std::max(best_state_, HealthService::State::kAdminOnly));
   }
 
  private:
   base::Task<void> StartJobs() {
+    if (tls_ == nullptr) co_return;
     jobs_.Start({.name = "grpc.certificates", .period = rpc::kCertificateCheck / 2},
-                &Impl::RefreshCertificates, this);
-    co_return;
-  }
-  base::Task<absl::Status> RefreshCertificates() {
-    co_await base::SwitchTo(executor_.background());
-    const absl::Status status = certificates_->Refresh();
-    co_await base::SwitchTo(executor_.shard(0));
-    co_return status.ok() ? status : rpc::CertificatesKept(status);
+                rpc::ReloadCertificates, tls_.get(), &executor_, &log_, "for gRPC clients");
   }
   base::Task<void> StopJobs() { co_await jobs_.Stop(); }
 
+  // The server never reports a better state again.
+  void Limit(HealthService::State state) {
+    const std::lock_guard lock(health_mutex_);
+    health_.Report(best_state_ = std::max(best_state_, state));
+  }
+
   void StopClients() {
-    stopped_ = true;
-    ReportHealthy(false);
+    Limit(HealthService::State::kAdminOnly);
     std::call_once(notice_given_, [this] {
-      if (!client_->uploads().HasOpenSocket()) return;
+      if (!port_.HasTcpConnection()) return;
       log_.Info("node", "serving gRPC clients for one more second, while they move to other nodes");
       absl::SleepFor(kUnhealthyNotice);
     });
-    client_->Drain(kDrain);
+    context_.watch().EndStreams();
+    context_.Drain(kDrain);
   }
 
   base::Executor& executor_;
   base::Log& log_;
-  std::optional<CheckedCertificates> certificates_;
-  std::unique_ptr<ClientService> client_;
-  std::unique_ptr<grpc::Service> admin_;
-  std::unique_ptr<grpc::Server> server_;
-  std::optional<ClientPort> port_;
-  std::optional<ClientPort> local_port_;
+  const std::unique_ptr<rpc::TlsContext> tls_;  // null: none
+  CallContext context_;
+  ClientPort port_{context_, tls_.get()};
+  HealthService health_{port_};
   std::string socket_path_;
   std::once_flag notice_given_;
   std::mutex health_mutex_;
-  std::atomic<bool> stopped_ = false;
+  HealthService::State best_state_ = HealthService::State::kServing;
   base::JobRunner jobs_;  // on shard 0
 };
 
@@ -188,7 +122,13 @@ absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options option
                                                                   ClientServiceDeps client,
                                                                   AdminServiceDeps admin,
                                                                   base::Metrics& metrics) {
-  auto impl = std::make_unique<Impl>(options.client, client, std::move(admin), metrics);
+  std::unique_ptr<rpc::TlsContext> tls;
+  if (!options.tls.certificate.empty()) {
+    THOLOS_ASSIGN_OR_RETURN(
+        tls, rpc::TlsContext::Load(options.tls, options.certificates, rpc::Alpn::kHttp2));
+  }
+  auto impl =
+      std::make_unique<Impl>(options.client, client, std::move(admin), std::move(tls), metrics);
   const absl::Status status = impl->Start(options);
   if (!status.ok()) return status;
   return std::unique_ptr<ClientServer>(new ClientServer(std::move(impl)));

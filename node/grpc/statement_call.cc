@@ -1,170 +1,139 @@
 #include "node/grpc/statement_call.h"
 
-#include <grpcpp/impl/codegen/proto_utils.h>
 #include <utility>
 
-#include "base/async/event.h"
-#include "base/async/scope.h"
+#include "base/async/run_now.h"
+#include "base/async/scheduler.h"
 #include "base/status_macros.h"
-#include "node/grpc/status.h"
 
 namespace tholos::node {
 namespace {
 
-class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
-                            Uploads::Call {
+// A stock stub has one connection to a node. When its shard is this far behind, other shards run its statements.
+constexpr int64_t kSpreadLagNanos = 5'000'000;
+
+class UnaryCall final : public ClientCall {
  public:
-  StatementCall(CallContext& context, StatementMethod method, grpc::CallbackServerContext* call)
-      : context_(context),
-        method_(method),
-        call_(call),
-        shard_(context.NextShard()),
-        claim_(context.logins().ClaimOf(*call)) {
-    // gRPC starts the read when the constructor has returned.
-    StartRead(&message_);
-    upload_ = context.uploads().Begin(this, claim_.peer);
+  UnaryCall(const CallStart& start, RequestKind kind) : ClientCall(start), kind_(kind) {
+    traits_.awaits_request = true;
   }
-
-  void Refuse(const absl::Status& why) override {
-    context_.failures().Note(why);
-    Finish(ToGrpcStatus(why));
-  }
-
-  void OnReadDone(bool ok) override {
-    if (!context_.uploads().End(upload_)) return;
-    if (!ok) return Refuse(base::InvalidRequest("the call has no request"));
-    admission_ = std::make_unique<CallContext::Admission>(context_.Admit(
-        static_cast<int64_t>(message_.Length()) + CallContext::kCallBytes, key_, call_));
-    if (*admission_) return base::SpawnDetached(shard_, Run());
-    message_.Clear();
-    Refuse(context_.Refusal());
-  }
-
-  void OnWriteDone(bool ok) override {
-    shard_.Post([this, ok] {
-      client_there_ = ok;
-      written_.Set();
-    });
-  }
-
-  void OnDone() override { delete this; }
 
  private:
-  base::Task<void> Run() {
-    const base::OwnerScope scope(context_.callers().OwnerOfLogin(key_));
-    co_await base::Yield();
-    const absl::Status status = co_await Serve();
-    context_.failures().Note(status);
-    if (!status.ok() || method_ == StatementMethod::kQuery) co_return Finish(ToGrpcStatus(status));
-    StartWriteAndFinish(&message_, {}, grpc::Status::OK);
-  }
-
-  base::Task<absl::Status> Serve() {
-    THOLOS_CO_ASSIGN_OR_RETURN(caller_, co_await context_.logins().Identify(claim_));
-    const base::OwnerScope scope(context_.callers().OwnerOf(key_, caller_));
-    if (const auto shown = context_.callers().Show(*call_, claim_.peer, caller_))
-      shown->CountRequest();
-    if (method_ == StatementMethod::kPrepare) co_return co_await Prepare();
-    if (method_ == StatementMethod::kBatch) co_return co_await RunAsBatch();
-    co_return co_await Execute();
-  }
-
-  base::Task<absl::Status> Prepare() {
-    v1::PrepareRequest request;
-    THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        const auto info,
-        co_await context_.queries().Prepare(request.query(), {.keyspace = request.keyspace()}));
-    v1::PrepareResponse response;
-    ToPrepareResponse(info, &response);
-    co_return Serialize(response);
-  }
-
-  base::Task<absl::Status> RunAsBatch() {
-    v1::BatchRequest request;
-    THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        auto result, co_await RunBatch(context_, request, deadline(), caller_, *admission_));
-    co_return Serialize(std::move(result), {.format = request.row_format()});
-  }
-
-  // A Query writes a page, waits until gRPC has taken it, and only then reads the next. So a slow client holds one page.
-  base::Task<absl::Status> Execute() {
-    v1::ExecuteRequest request;
-    THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
-    CallPage page{.paging_state = request.paging_state()};
-    ResponseOptions options = ResponseOptionsOf(context_, request);
-    options.arrays = &page.arrays;
-    while (true) {
-      THOLOS_CO_ASSIGN_OR_RETURN(
-          auto result,
-          co_await RunExecute(context_, request, page, deadline(), caller_, *admission_));
-      const auto* rows = std::get_if<cql::RowsResult>(&result.result);
-      page.paging_state = rows != nullptr ? rows->paging_state : "";
-      co_await base::YieldIfDue();
-      THOLOS_CO_RETURN_IF_ERROR(Serialize(std::move(result), options));
-      if (method_ == StatementMethod::kExecute) co_return absl::OkStatus();
-      THOLOS_CO_RETURN_IF_ERROR(co_await WritePage());
-      if (page.paging_state.empty()) co_return absl::OkStatus();
-      options.skip_columns = true;
-      if (caller_.needs_anonymous_role)
-        THOLOS_CO_RETURN_IF_ERROR(co_await context_.logins().CheckAnonymous());
+  bool OnMessage(std::string_view message) override {
+    traits_.awaits_request = false;
+    admission_.emplace(Admit(static_cast<int64_t>(message.size()) + CallContext::kCallBytes));
+    if (!*admission_) {
+      Fail(context_.Refusal());
+      return false;
     }
-  }
-
-  base::Task<absl::Status> WritePage() {
-    written_.Reset();
-    StartWrite(&message_);
-    if (!co_await written_.WaitUntil(context_.DeadlineIn(context_.options().stall_timeout))) {
-      call_->TryCancel();
-      co_await written_.Wait();
+    // Calls of another role than the connection's last are not run in its time.
+    const Login* const login = CurrentLogin();
+    ShortPath path =
+        login != nullptr && login->owner.work_class == base::CurrentOwner().work_class
+            ? TryShortPath(context_, {kind_, message, deadline()}, login->caller.who, claim().host)
+            : NoShortPath{.may_retry = true};
+    if (const auto* const read = std::get_if<ShortRead>(&path)) {
+      std::string response;
+      response.reserve(ResponseWriter::Estimate(*read->rows) + 128);
+      context_.responses().Append(*read->rows, *read->options, &response);
+      Respond(std::move(response));
+    } else if (auto* const write = std::get_if<ShortWrite>(&path)) {
+      AwaitWrite(shared_from_this(), std::move(*write));
+    } else {
+      const base::OwnerScope scope(base::CurrentOwner());
+      RunStatement(shared_from_this(), KeepMessage(message), std::get<NoShortPath>(path));
     }
-    message_.Clear();
-    admission_->DropAnswer();
-    co_return client_there_ ? absl::OkStatus() : absl::CancelledError("the client has gone");
+    return false;
   }
 
-  base::Deadline deadline() const { return context_.FromGrpc(call_->deadline()); }
-
-  using Coding = grpc::SerializationTraits<google::protobuf::Message>;
-
-  absl::Status Parse(google::protobuf::Message* request) {
-    return Coding::Deserialize(&message_, request).ok()
-               ? absl::OkStatus()
-               : base::InvalidRequest("malformed " + std::string(request->GetTypeName()));
+  void OnPeerEnded(absl::Status /*why*/) override {
+    if (traits_.awaits_request) Fail(base::InvalidRequest("the call has no request"));
   }
 
-  absl::Status Serialize(const google::protobuf::Message& response) {
-    bool owned = false;
-    const grpc::Status status = Coding::Serialize(response, &message_, &owned);
-    return status.ok() ? absl::OkStatus() : absl::InternalError(status.error_message());
+  base::RunningNow AwaitWrite(std::shared_ptr<ClientCall> /*self*/, ShortWrite write) {
+    const absl::Status status = co_await std::move(write.task);
+    if (!status.ok()) co_return Fail(status);
+    std::string response;
+    if (!write.warnings.empty())
+      context_.responses().Append({.warnings = std::move(write.warnings)}, {}, &response);
+    Respond(std::move(response));
   }
 
-  absl::Status Serialize(cql::QueryResult result, const ResponseOptions& options) {
-    v1::ExecuteResponse response;
-    ToExecuteResponse(std::move(result), options, &response);
-    return Serialize(response);
+  base::RunningNow RunStatement(std::shared_ptr<ClientCall> /*self*/, std::string request,
+                                NoShortPath tried) {
+    const auto login = co_await LogIn();
+    if (!login.ok()) co_return Fail(login.status());
+    if (base::ExchangeOwner((*login)->owner).work_class != (*login)->owner.work_class)
+      co_await base::Yield();
+    if (connection() != nullptr && home_.scheduler()->LagNanos() > kSpreadLagNanos)
+      co_await base::SwitchTo(context_.shard(connection()->NextShard()));
+    Statement statement(context_, kind_, std::move(request), *admission_, tried);
+    const absl::Status status = co_await statement.Run((*login)->caller, deadline());
+    std::string response;
+    if (status.ok()) {
+      if (statement.EstimateResponse() > cql::ResultReceiver::kUnreservedBytesMax)
+        co_await base::YieldIfDue();
+      response.reserve(statement.EstimateResponse() + 128);
+      statement.AppendResponse(&response);
+    }
+    co_await base::SwitchTo(home_);
+    status.ok() ? Respond(std::move(response)) : Fail(status);
   }
 
-  CallContext& context_;
-  const StatementMethod method_;
-  grpc::CallbackServerContext* const call_;
-  base::Loop& shard_;
-  Claim claim_;
-  const uint64_t key_ = Callers::KeyOf(claim_);
-  Caller caller_;
-  uint64_t upload_ = 0;
-  std::unique_ptr<CallContext::Admission> admission_;  // until the client has the response
-  grpc::ByteBuffer message_;                           // the request, and then each response
-  base::Event written_;
-  bool client_there_ = true;
+  // The admission holds the response until the stream has closed.
+  void Respond(std::string response) {
+    CountRequests(1);
+    admission_->ResizeAnswer(response.size());
+    SendMetadata();
+    Send(rpc::MakeGrpcMessage(std::move(response)));
+    Finish({});
+  }
+
+  void Fail(const absl::Status& why) {
+    CountRequests(1);
+    context_.failures().Note(why);
+    End(why);
+  }
+
+  const RequestKind kind_;
+  std::optional<CallContext::Admission> admission_;
 };
+
+base::Task<absl::Status> StreamPages(StreamCall& call) {
+  CallContext& context = call.context();
+  THOLOS_CO_ASSIGN_OR_RETURN(std::string request, co_await call.ReadOnly());
+  CallContext::Admission admission =
+      call.Admit(static_cast<int64_t>(request.size()) + CallContext::kCallBytes);
+  if (!admission) co_return context.Refusal();
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto login, co_await call.LogIn());
+  call.CountRequest();
+  const base::OwnerScope scope(login->owner);
+  co_await base::Yield();
+  Statement statement(context, RequestKind::kExecute, std::move(request), admission);
+  while (true) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await statement.Run(login->caller, call.deadline()));
+    co_await base::YieldIfDue();
+    std::string page;
+    page.reserve(statement.EstimateResponse() + 128);
+    statement.AppendResponse(&page);
+    THOLOS_CO_RETURN_IF_ERROR(co_await call.Write(std::move(page)));
+    admission.DropAnswer();
+    if (!statement.has_next_page()) co_return absl::OkStatus();
+    if (login->caller.needs_anonymous_role)
+      THOLOS_CO_RETURN_IF_ERROR(co_await context.logins().CheckAnonymous());
+  }
+}
 
 }  // namespace
 
-grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* StartStatement(
-    CallContext& context, StatementMethod method, grpc::CallbackServerContext* call) {
-  return new StatementCall(context, method, call);
+std::shared_ptr<ClientCall> StartUnaryCall(RequestKind kind, const CallStart& start) {
+  return std::make_shared<UnaryCall>(start, kind);
+}
+
+base::Task<absl::Status> ServeQuery(StreamCall& call) {
+  const absl::Status status = co_await StreamPages(call);
+  call.context().failures().Note(status);
+  co_return status;
 }
 
 }  // namespace tholos::node

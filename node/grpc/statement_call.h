@@ -1,18 +1,17 @@
-// The calls that have one request: Prepare, Execute, Batch and Query. They are served as streams, which look the same
-// to a client, so that the node can refuse a request before all of it has arrived (uploads.h).
+// The calls that have one request: Prepare, Execute, Batch and Query.
 #pragma once
 
-#include <grpcpp/support/server_callback.h>
+#include <memory>
 
-#include "node/grpc/call_context.h"
+#include "node/grpc/statement.h"
+#include "node/grpc/stream_call.h"
 
 namespace tholos::node {
 
-// The values are the indexes of the methods in tholos.proto.
-enum class StatementMethod : uint8_t { kPrepare, kExecute, kBatch, kQuery };
+// A call with one response.
+std::shared_ptr<ClientCall> StartUnaryCall(RequestKind kind, const CallStart& start);
 
-// The reactor deletes itself.
-grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* StartStatement(
-    CallContext& context, StatementMethod method, grpc::CallbackServerContext* call);
+// A Query writes a page, waits until the connection has taken it, and only then reads the next. So a slow client holds one page.
+base::Task<absl::Status> ServeQuery(StreamCall& call);
 
 }  // namespace tholos::node

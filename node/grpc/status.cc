@@ -43,11 +43,11 @@ bool EndsUncertain(const base::RequestError& error) {
 
 }  // namespace
 
-grpc::Status ToGrpcStatus(const absl::Status& status) {
-  if (status.ok()) return grpc::Status::OK;
-  const auto code = static_cast<grpc::StatusCode>(status.code());
+rpc::GrpcStatus ToGrpcStatus(const absl::Status& status) {
+  if (status.ok()) return {};
+  const auto code = status.code();
   const std::string message = Shortened(base::ToStd(status.message()));
-  if (!base::GetRequestError(status).has_value()) return grpc::Status(code, message);
+  if (!base::GetRequestError(status).has_value()) return {code, message};
   // The fields of google.rpc.Status: what clients expect in grpc-status-details-bin.
   pb::RpcStatus details;
   details.set_code(static_cast<int32_t>(status.code()));
@@ -60,7 +60,13 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
                                              (detail.reasons_size() + 1) / 2);
     THOLOS_CHECK(details.mutable_details(0)->PackFrom(detail));
   }
-  return grpc::Status(code, message, details.SerializeAsString());
+  return {code, message, details.SerializeAsString()};
+}
+
+absl::Status ParseRequest(std::string_view bytes, google::protobuf::MessageLite* request) {
+  if (request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return absl::OkStatus();
+  return base::InvalidRequest(base::StrCat("malformed ", std::string(request->GetTypeName())));
 }
 
 void ToErrorDetail(const absl::Status& status, pb::ErrorDetail* out) {

@@ -1,17 +1,19 @@
 // Errors of the query processor as gRPC statuses and messages of tholos.v1.
 #pragma once
 
-#include <grpcpp/support/status.h>
-
 #include "absl/status/status.h"
 #include "proto/tholos/v1/tholos.pb.h"
+#include "rpc/grpc_headers.h"
 
 namespace tholos::node {
 
 // With its ErrorDetail in grpc-status-details-bin, if it is a request error. Clients take no more
 // than 8 KiB of headers and trailers, and show RESOURCE_EXHAUSTED instead of the error beyond it: a
 // longer message is cut, and so is the list of replicas that failed.
-grpc::Status ToGrpcStatus(const absl::Status& status);
+rpc::GrpcStatus ToGrpcStatus(const absl::Status& status);
+
+// kInvalid if the bytes are no message of that type.
+absl::Status ParseRequest(std::string_view bytes, google::protobuf::MessageLite* request);
 
 // Leaves `out` as it is unless `status` is a request error.
 void ToErrorDetail(const absl::Status& status, tholos::v1::ErrorDetail* out);

@@ -7,6 +7,7 @@
 #include "base/async/semaphore.h"
 #include "base/status_macros.h"
 #include "cql/rows.h"
+#include "node/grpc/convert.h"
 #include "node/grpc/status.h"
 #include "node/grpc/values.h"
 #include "watch/service.h"
@@ -96,35 +97,51 @@ struct OpenWatch {
   }
 };
 
-// gRPC's callbacks are posted to the shard. They may arrive there in any order, so each holds the call.
-template <typename Reactor>
-class WatchCall : public Reactor, public std::enable_shared_from_this<WatchCall<Reactor>> {
+// The watches of one call.
+class WatchCall {
  public:
-  WatchCall(CallContext& context, grpc::CallbackServerContext* call)
-      : context_(context), call_(call), shard_(context.NextShard()) {}
+  explicit WatchCall(StreamCall& call) : call_(call), context_(call.context()) {}
 
-  Reactor* Start() {
-    self_ = this->shared_from_this();
-    base::SpawnDetached(shard_, Run(self_));
-    return this;
+  base::Task<absl::Status> Serve(base::Task<void> (WatchCall::*serve)(const Caller&)) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto login, co_await call_.LogIn());
+    call_.CountRequest();
+    const base::OwnerScope scope(login->owner);
+    call_.WhenGone([this] { EndAll(absl::CancelledError("the client has gone")); });
+    co_await (this->*serve)(login->caller);
+    co_return ended_;
   }
-  void OnWriteDone(bool ok) override {
-    Post([this, ok] {
-      if (!ok) EndAll(absl::CancelledError("the client has gone"));
-      written_.Set();
-    });
-  }
-  void OnCancel() override {
-    Post([this] { EndAll(absl::CancelledError("the client has gone")); });
-  }
-  void OnDone() override { const auto last = std::move(self_); }
 
- protected:
-  virtual base::Task<void> Serve(Caller caller) = 0;
+  base::Task<void> ServeOne(const Caller& caller) {
+    OpenWatch& watch = watches_[0];
+    {
+      pb::WatchRequest request;
+      ended_.Update(co_await call_.ReadOnly(&request));
+      if (ended_.ok()) ended_.Update(co_await watch.Open(context_, request, caller));
+    }
+    while (ended_.ok()) {
+      auto batch = co_await watch.stream->Next();
+      if (!batch.ok()) co_return EndAll(batch.status());
+      co_await Write(Encode(watch, *std::move(batch)));
+    }
+  }
 
-  template <typename Work>
-  void Post(Work work) {
-    shard_.Post([self = this->shared_from_this(), work] { work(); });
+  base::Task<void> ServeMany(const Caller& caller) {
+    while (ended_.ok()) {
+      const std::optional<std::string> message = co_await call_.Read();
+      if (!ended_.ok() || !message.has_value()) break;
+      pb::WatchManyRequest request;
+      const absl::Status parsed = ParseRequest(*message, &request);
+      if (!parsed.ok()) EndAll(parsed);
+      if (parsed.ok()) co_await Handle(request, caller);
+    }
+    co_await scope_.Stop();
+  }
+
+ private:
+  static std::string Encode(OpenWatch& watch, watch::Batch batch) {
+    pb::WatchResponse response;
+    watch.Fill(std::move(batch), &response);
+    return response.SerializeAsString();
   }
 
   void EndAll(const absl::Status& why) {
@@ -133,95 +150,23 @@ class WatchCall : public Reactor, public std::enable_shared_from_this<WatchCall<
     for (auto& [id, watch] : watches_) {
       if (watch.stream != nullptr) watch.stream->End(why);
     }
-    changed_.Pulse();
+    call_.StopReading();
   }
 
   // A status cannot overtake a response, so the call is cancelled if a watch ends while the client reads nothing.
-  template <typename Response>
-  base::Task<void> Write(const Response& response) {
-    written_.Reset();
-    this->StartWrite(&response);
+  base::Task<void> Write(std::string response) {
+    call_.StartWrite(std::move(response));
     const auto has_ended = [](const auto& each) {
       return each.second.stream != nullptr && !each.second.cancelled && each.second.stream->ended();
     };
-    while (!co_await written_.WaitUntil(context_.DeadlineIn(absl::Seconds(1)))) {
-      if (!ended_.ok() || std::ranges::any_of(watches_, has_ended)) call_->TryCancel();
+    while (!co_await call_.written().WaitUntil(context_.DeadlineIn(absl::Seconds(1)))) {
+      if (!ended_.ok() || std::ranges::any_of(watches_, has_ended)) call_.Cancel();
     }
   }
 
-  CallContext& context_;
-  std::map<uint64_t, OpenWatch> watches_;
-  absl::Status ended_;
-  base::Event changed_;
-
- private:
-  base::Task<void> Run(std::shared_ptr<WatchCall> /*self*/) {
-    const Claim claim = context_.logins().ClaimOf(*call_);
-    auto caller = co_await context_.logins().Identify(claim);
-    if (caller.ok()) {
-      const base::OwnerScope scope(context_.callers().OwnerOf(Callers::KeyOf(claim), *caller));
-      if (const auto shown = context_.callers().Show(*call_, claim.peer, *caller))
-        shown->CountRequest();
-      co_await Serve(*caller);
-    }
-    watches_.clear();
-    this->Finish(ToGrpcStatus(caller.ok() ? ended_ : caller.status()));
-  }
-
-  grpc::CallbackServerContext* const call_;
-  base::Loop& shard_;
-  std::shared_ptr<WatchCall> self_;
-  base::Event written_;
-};
-
-class SingleWatch final : public WatchCall<WatchReactor> {
- public:
-  SingleWatch(CallContext& context, grpc::CallbackServerContext* call,
-              const pb::WatchRequest& request)
-      : WatchCall(context, call), request_(request) {}
-
- private:
-  base::Task<void> Serve(Caller caller) override {
-    OpenWatch& watch = watches_[0];
-    ended_.Update(co_await watch.Open(context_, request_, std::move(caller)));
-    while (ended_.ok()) {
-      auto batch = co_await watch.stream->Next();
-      if (!batch.ok()) co_return EndAll(batch.status());
-      pb::WatchResponse response;
-      watch.Fill(*std::move(batch), &response);
-      co_await Write(response);
-    }
-  }
-
-  const pb::WatchRequest& request_;
-};
-
-class ManyWatches final : public WatchCall<WatchManyReactor> {
- public:
-  using WatchCall::WatchCall;
-
-  void OnReadDone(bool ok) override {
-    Post([this, ok] {
-      read_ = ok;
-      changed_.Pulse();
-    });
-  }
-
- private:
-  base::Task<void> Serve(Caller caller) override {
-    while (ended_.ok()) {
-      read_.reset();
-      StartRead(&request_);
-      while (ended_.ok() && !read_.has_value()) co_await changed_.Wait();
-      if (!ended_.ok() || !*read_) break;
-      co_await Handle(caller);
-    }
-    co_await scope_.Stop();
-  }
-
-  base::Task<void> Handle(const Caller& caller) {
-    const uint64_t id = request_.id();
-    if (!request_.has_start()) {
+  base::Task<void> Handle(const pb::WatchManyRequest& request, const Caller& caller) {
+    const uint64_t id = request.id();
+    if (!request.has_start()) {
       if (const auto found = watches_.find(id); found != watches_.end()) {
         found->second.cancelled = true;
         found->second.stream->End(absl::CancelledError("the watch was cancelled"));
@@ -231,7 +176,7 @@ class ManyWatches final : public WatchCall<WatchManyReactor> {
     if (watches_.contains(id))
       co_return EndAll(
           base::InvalidRequest(base::StrCat("a watch with the id ", id, " is open already")));
-    const absl::Status opened = co_await watches_[id].Open(context_, request_.start(), caller);
+    const absl::Status opened = co_await watches_[id].Open(context_, request.start(), caller);
     if (opened.ok()) {
       scope_.Spawn(Forward(id));
     } else {
@@ -257,24 +202,27 @@ class ManyWatches final : public WatchCall<WatchManyReactor> {
       ToError(batch.status(), response.mutable_error());
       watches_.erase(id);
     }
-    if (ended_.ok()) co_await Write(response);
+    if (ended_.ok()) co_await Write(response.SerializeAsString());
   }
 
-  pb::WatchManyRequest request_;
-  std::optional<bool> read_;
+  StreamCall& call_;
+  CallContext& context_;
+  std::map<uint64_t, OpenWatch> watches_;
+  absl::Status ended_;
   base::Semaphore writing_{1};
   base::Scope scope_;
 };
 
 }  // namespace
 
-WatchReactor* StartWatch(CallContext& context, const pb::WatchRequest& request,
-                         grpc::CallbackServerContext* call) {
-  return std::make_shared<SingleWatch>(context, call, request)->Start();
+base::Task<absl::Status> ServeWatch(StreamCall& call) {
+  WatchCall watches(call);
+  co_return co_await watches.Serve(&WatchCall::ServeOne);
 }
 
-WatchManyReactor* StartWatchMany(CallContext& context, grpc::CallbackServerContext* call) {
-  return std::make_shared<ManyWatches>(context, call)->Start();
+base::Task<absl::Status> ServeWatchMany(StreamCall& call) {
+  WatchCall watches(call);
+  co_return co_await watches.Serve(&WatchCall::ServeMany);
 }
 
 }  // namespace tholos::node

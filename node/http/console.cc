@@ -105,7 +105,7 @@ base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
   if (backend.node->life() != ClusterMember::Life::kServing)
     co_return ErrorPage(503, absl::UnavailableError("the node is drained"));
   const auto caller =
-      co_await backend.logins->Identify({.peer = "http:" + peer.host + ":0",
+      co_await backend.logins->Identify({.host = peer.host,
                                          .authorization = request.Header("authorization"),
                                          .certificate = peer.certificate});
   if (!caller.ok()) {

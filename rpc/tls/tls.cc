@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -45,11 +46,20 @@ bool IsAboutCertificate(int alert) {
   }
 }
 
+int ChooseHttp2(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
+                const unsigned char* offered, unsigned offered_size, void* /*argument*/) {
+  static constexpr std::array<unsigned char, 3> kHttp2 = {2, 'h', '2'};
+  return SSL_select_next_proto(const_cast<unsigned char**>(chosen), chosen_size, kHttp2.data(),
+                               kHttp2.size(), offered, offered_size) == OPENSSL_NPN_NEGOTIATED
+             ? SSL_TLSEXT_ERR_OK
+             : SSL_TLSEXT_ERR_NOACK;
+}
+
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsFiles files,
-                                                             PeerCertificate peers) {
-  std::unique_ptr<TlsContext> context(new TlsContext(std::move(files), peers));
+absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsFiles files, PeerCertificate peers,
+                                                             Alpn alpn) {
+  std::unique_ptr<TlsContext> context(new TlsContext(std::move(files), peers, alpn));
   const absl::Status status = context->LoadFiles();
   if (!status.ok()) return status;
   return context;
@@ -60,6 +70,7 @@ absl::Status TlsContext::LoadFiles() {
   std::shared_ptr<SSL_CTX> next(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   THOLOS_CHECK(next != nullptr) << OpenSslError();
   SSL_CTX_set_min_proto_version(next.get(), TLS1_2_VERSION);
+  if (alpn_ == Alpn::kHttp2) SSL_CTX_set_alpn_select_cb(next.get(), ChooseHttp2, nullptr);
   // Sessions are kept by the clients alone, as tickets. Their keys go with this context, so none
   // outlives the certificates that it was made with. One that was made with a client's certificate
   // is taken up again only where it belongs, by this name.

@@ -35,6 +35,9 @@ struct TlsFiles {
 // certificate that `authority` signed.
 enum class PeerCertificate : uint8_t { kNotAsked, kIfShown, kRequired };
 
+// The protocol that a server chooses among those that a client offers. gRPC's libraries require HTTP/2.
+enum class Alpn : uint8_t { kNone, kHttp2 };
+
 // What new connections start from, in both directions. Thread-safe.
 //
 // A client may take up the session of an earlier connection to this node again, which saves both
@@ -43,7 +46,8 @@ enum class PeerCertificate : uint8_t { kNotAsked, kIfShown, kRequired };
 class TlsContext {
  public:
   // Reads the files. kFailedPrecondition names the file and what is wrong.
-  static absl::StatusOr<std::unique_ptr<TlsContext>> Load(TlsFiles files, PeerCertificate peers);
+  static absl::StatusOr<std::unique_ptr<TlsContext>> Load(TlsFiles files, PeerCertificate peers,
+                                                          Alpn alpn = Alpn::kNone);
   // Reads them again if one of them has changed; what is there stays if they are wrong. True if new
   // ones are in use. Connections keep what they began with.
   absl::StatusOr<bool> ReloadIfChanged();
@@ -52,12 +56,14 @@ class TlsContext {
   std::shared_ptr<ssl_ctx_st> current() const;
 
  private:
-  TlsContext(TlsFiles files, PeerCertificate peers) : files_(std::move(files)), peers_(peers) {}
+  TlsContext(TlsFiles files, PeerCertificate peers, Alpn alpn)
+      : files_(std::move(files)), peers_(peers), alpn_(alpn) {}
   absl::Status LoadFiles();
   std::string Stamp() const;
 
   const TlsFiles files_;
   const PeerCertificate peers_;
+  const Alpn alpn_;
   mutable absl::Mutex mutex_;
   std::shared_ptr<ssl_ctx_st> current_ ABSL_GUARDED_BY(mutex_);
   std::string stamp_ ABSL_GUARDED_BY(mutex_);  // of the files that were read

@@ -1,0 +1,137 @@
+#include "node/grpc/client_call.h"
+
+#include "base/async/scope.h"
+#include "base/status_macros.h"
+#include "node/grpc/client_connection.h"
+#include "node/grpc/status.h"
+
+namespace tholos::node {
+namespace {
+
+// A token is taken for at most this long after it has expired.
+constexpr absl::Duration kLoginReuse = absl::Seconds(1);
+
+}  // namespace
+
+ClientCall::ClientCall(const CallStart& start)
+    : context_(start.context),
+      home_(start.connection.loop()),
+      connection_(&start.connection),
+      live_calls_(start.connection.live_calls()),
+      credentials_(start.credentials),
+      ends_at_(start.ends_at),
+      wants_cluster_id_(start.wants_cluster_id) {
+  live_calls_.fetch_add(1, std::memory_order_relaxed);
+  set_message_bytes_max(kMessageBytesMax);
+}
+
+ClientCall::~ClientCall() { live_calls_.fetch_sub(1, std::memory_order_release); }
+
+ClientCall* ClientCall::Open(std::shared_ptr<ClientCall> call) {
+  ClientCall* const result = call.get();
+  result->self_ = std::move(call);
+  return result;
+}
+
+void ClientCall::OnClosed(absl::Status /*why*/) {
+  THOLOS_CHECK(arriving_.all == 0);
+  const std::shared_ptr<ClientCall> last = std::move(self_);
+  connection_ = nullptr;
+  gone_.store(true, std::memory_order_relaxed);
+  OnGone();
+}
+
+void ClientCall::SendMetadata(std::vector<rpc::GrpcHeader> metadata) {
+  if (std::exchange(wants_cluster_id_, false)) {
+    metadata.push_back(
+        {std::string(kClusterHeader), rpc::EncodeBinaryHeader(context_.logins().cluster_id())});
+  }
+  if (!metadata.empty()) SendHeaders(metadata);
+}
+
+void ClientCall::End(const absl::Status& status) {
+  SendMetadata();
+  Finish(ToGrpcStatus(status));
+}
+
+void ClientCall::CountRequests(int64_t count) const {
+  if (connection_ != nullptr) connection_->CountRequests(count);
+}
+
+const Login* ClientCall::CurrentLogin() const {
+  const Login* const login = credentials_->login.get();
+  return login != nullptr && context_.Now() < login->expires &&
+                 login->book == context_.logins().book()
+             ? login
+             : nullptr;
+}
+
+base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogIn() {
+  return base::RunOn(home_, LogInAtHome());
+}
+
+base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogInAtHome() {
+  if (CurrentLogin() == nullptr) {
+    const base::OwnerScope scope(context_.callers().OwnerOfLogin(key()));
+    co_await base::Yield();
+    // Another call may have logged in meanwhile.
+    if (CurrentLogin() == nullptr) {
+      cluster::RoleBook::Ptr book = context_.logins().book();
+      THOLOS_CO_ASSIGN_OR_RETURN(Caller caller, co_await context_.logins().Identify(claim()));
+      const base::WorkOwner owner = context_.callers().OwnerOf(caller, key());
+      context_.callers().NoteLogin(key(), owner);
+      credentials_->login = std::make_shared<const Login>(
+          Login{std::move(caller), owner, std::move(book), context_.Now() + kLoginReuse});
+    }
+  }
+  if (connection_ != nullptr) connection_->NoteLogin(*credentials_->login);
+  co_return credentials_->login;
+}
+
+void ClientCall::OnBuffered(size_t bytes) {
+  const bool is_stranger = connection_->is_stranger();
+  const auto size = static_cast<int64_t>(bytes);
+  const bool grows = size > arriving_.all;
+  const bool fits =
+      context_.HoldArriving({size, is_stranger ? size : 0}, traits_.is_shared, &arriving_);
+  if (!grows || !takes_input()) return;
+  if (!fits && !claim().is_local_socket) {
+    const absl::Status refusal =
+        base::Overloaded("too many bytes of requests are arriving at once");
+    context_.failures().Note(refusal);
+    RefuseInput();
+    return Abort(refusal);
+  }
+  if (!is_stranger || bytes <= kStrangerBytesMax) return;
+  Pause();
+  if (!std::exchange(logs_in_to_read_on_, true))
+    base::SpawnDetached(home_, LogInToReadOn(shared_from_this()));
+}
+
+base::Task<void> ClientCall::LogInToReadOn(std::shared_ptr<ClientCall> /*self*/) {
+  const auto login = co_await LogInAtHome();
+  if (login.ok()) co_return Resume();
+  RefuseInput();
+  Abort(login.status());
+}
+
+absl::Duration ClientCall::Stall::Note(bool waits, uint32_t pieces_now) {
+  ticks = std::exchange(pieces, pieces_now) == pieces_now && waits ? ticks + 1 : 0;
+  return ticks * rpc::GrpcSocket::kTick;
+}
+
+void ClientCall::CheckTimeouts(base::MonotonicTime now) {
+  const absl::Duration limit = context_.options().stall_timeout;
+  const bool owes_request = takes_input() && (awaits_writer() || traits_.awaits_request);
+  const bool owes_reading = is_finishing() || (awaits_reader() && !traits_.may_pause_reading);
+  if (output_.Note(owes_reading, pieces_produced()) > limit) return Reset();
+  if (input_.Note(owes_request, pieces_received()) > limit) {
+    RefuseInput();
+    return Abort(base::Overloaded("the request has stopped arriving"));
+  }
+  if (now < ends_at_) return;
+  if (awaits_reader()) return Reset();
+  End(absl::DeadlineExceededError("the call's deadline has passed"));
+}
+
+}  // namespace tholos::node

@@ -1,0 +1,69 @@
+// ClientConnection: one connection of the client port. It begins the calls, and limits a client that has not logged in.
+//
+// On a node that asks for passwords, a connection is a stranger's until one of its calls has logged in. A stranger gets few calls, small
+// windows and a minute's time.
+//
+// Confined to its shard.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+
+#include "cql/clients.h"
+#include "node/grpc/client_call.h"
+#include "rpc/grpc_socket.h"
+
+namespace tholos::node {
+
+class ClientPort;
+
+// A client names the cluster that it means. If the value is empty, the response has the one to send from then on.
+inline constexpr std::string_view kClusterHeader = "tholos-cluster-bin";
+
+class ClientConnection final : private rpc::GrpcSocket::Owner {
+ public:
+  // Takes `fd`. The port deletes the connection when it has closed.
+  ClientConnection(ClientPort& port, int shard, int fd, bool is_local_socket);
+
+  // The client is to begin no more calls. The connection ends with its last one.
+  void SendAway();
+  void Close();
+
+  // These are for its calls.
+  base::Loop& loop() const { return loop_; }
+  std::atomic<int64_t>& live_calls() const;
+  bool is_local_socket() const { return is_local_socket_; }
+  bool is_stranger() const { return is_stranger_; }
+  int shard() const { return shard_; }
+  // For a call that may need a whole core. The first gets this connection's shard, and further ones the next in turn.
+  int NextShard();
+  void NoteLogin(const Login& login);
+  // The same for a call that has logged in by itself. The connection stays unlisted.
+  void Trust();
+  void CountRequests(int64_t count) const {
+    if (shown_ != nullptr) shown_->CountRequest(count);
+  }
+
+ private:
+  absl::StatusOr<rpc::GrpcCall*> OnRequest(const rpc::GrpcHeaders& headers) override;
+  void OnTick() override;
+  void OnClosed(absl::Status why) override;
+  absl::Status UseCredentials(std::string_view authorization, std::string_view cluster);
+
+  ClientPort& port_;
+  const int shard_;
+  base::Loop& loop_ = base::Loop::Current();
+  const bool is_local_socket_;
+  bool is_stranger_;
+  const std::shared_ptr<rpc::GrpcSocket> socket_;
+  const base::Endpoint peer_;
+  std::shared_ptr<Credentials> credentials_;  // of the last call
+  std::string user_agent_;
+  std::shared_ptr<cql::ConnectedClient> shown_;  // from the first login on
+  std::string shown_role_;
+  absl::Duration age_;
+  int next_shard_ = shard_;
+};
+
+}  // namespace tholos::node
