@@ -49,7 +49,7 @@ base::Task<absl::Status> Membership::CheckNoOlderPeer() {
   std::vector<base::Endpoint> others = OtherSeeds();
   for (const auto& [id, member] : metadata().members) {
     const base::Endpoint address = deps_.gossiper.AddressOf(id).value_or(member.node.internode);
-    if (id != local_.id && !std::ranges::contains(others, address)) others.push_back(address);
+    if (id != local_.id && std::ranges::count(others, address) == 0) others.push_back(address);
   }
   const Answers answers = co_await Ask(std::move(others));
   for (const auto& [address, hello] : answers.hellos) {

@@ -116,8 +116,8 @@ class WitnessProof {
       WitnessStates& states = rows_[rows[i]].verdicts[node];
       for (const data::Cell& witness : pointer.entry.cells)
         states.push_back(JudgeWitness(view_, pointer, witness, found, now_seconds_));
-      if (superseding_ != nullptr && std::ranges::contains(states, WitnessState::kSuperseded) &&
-          !std::ranges::contains(*superseding_, found))
+      if (superseding_ != nullptr && std::ranges::count(states, WitnessState::kSuperseded) > 0 &&
+          std::ranges::count(*superseding_, found) == 0)
         superseding_->push_back(found);
     }
   }
