@@ -16,6 +16,7 @@ tholos_module(rpc
     grpc_transport.cc
     grpc_wire.cc
     handshake.cc
+    http2_guard.cc
     internode_socket.cc
     shard_port.cc
     stream.cc

@@ -15,6 +15,7 @@ namespace {
 
 // A length may be a lie, so memory beyond this comes as the bytes do.
 constexpr size_t kFirstReserveBytes = 16 << 10;
+constexpr size_t kHeldPieceBytes = 4 << 10;
 constexpr size_t kInflateStepBytes = 64 << 10;
 constexpr size_t kInflaterBytes = 40 << 10;
 
@@ -75,6 +76,10 @@ void GrpcCall::Reset() {
   session_->MakeDue(*this);
 }
 
+void GrpcCall::SetWindow(int32_t bytes) {
+  if (session_ != nullptr) session_->SetWindow(*this, bytes);
+}
+
 void GrpcCall::Resume() {
   if (session_ == nullptr || !paused_) return;
   if (held_.empty() && !end_is_held_) {
@@ -88,7 +93,7 @@ void GrpcCall::Produce(size_t bytes, std::string* wire) {
   THOLOS_CHECK(bytes <= unsent_);
   size_t at = out_.bytes() - unsent_;
   unsent_ -= bytes;
-  ++pieces_produced_;
+  bytes_produced_ += bytes;
   for (const std::string* part : {&out_.head, &out_.body, &out_.tail}) {
     const size_t count = std::min(bytes, part->size() - std::min(at, part->size()));
     if (count > 0) wire->append(part->data() + at, count);
@@ -101,28 +106,37 @@ void GrpcCall::Produce(size_t bytes, std::string* wire) {
 }
 
 size_t GrpcCall::Receive(std::string_view bytes) {
-  ++pieces_received_;
+  if ((bytes_received_ % kBulkBytes) + bytes.size() >= kBulkBytes) OnBulk();
+  bytes_received_ += bytes.size();
   THOLOS_CHECK(paused_ || held_.empty());
   const size_t taken = Take(bytes);
-  if (taken < bytes.size()) held_.append(bytes.substr(taken));
+  if (taken < bytes.size()) Hold(bytes.substr(taken));
   ReportBuffered();
   if (unwanted_) DropInput();
   return taken;
 }
 
+void GrpcCall::Hold(std::string_view bytes) {
+  if (held_.empty() || held_.back().size() + bytes.size() > held_.back().capacity()) {
+    held_.emplace_back().reserve(std::max(bytes.size(), kHeldPieceBytes));
+    held_bytes_ += held_.back().capacity();
+  }
+  held_.back().append(bytes);
+}
+
 size_t GrpcCall::TakeHeld() {
   paused_ = false;
   // While it is set aside, Resume() within an event cannot mistake it for waiting input.
-  std::string held = std::exchange(held_, {});
-  const size_t taken = Take(std::string_view(held).substr(held_at_));
-  held_at_ += taken;
-  if (held_at_ == held.size()) {
-    held_at_ = 0;
-  } else if (held_at_ >= held.size() / 2) {
-    held_ = held.substr(std::exchange(held_at_, 0));
-  } else {
-    held_ = std::move(held);
+  std::list<std::string> held = std::exchange(held_, {});
+  size_t taken = 0;
+  while (!held.empty()) {
+    const size_t count = Take(held.front());
+    taken += count;
+    if (!held.front().erase(0, count).empty()) break;
+    held_bytes_ -= held.front().capacity();
+    held.pop_front();
   }
+  held_ = std::move(held);
   ReportBuffered();
   if (unwanted_) DropInput();
   if (std::exchange(end_is_held_, false)) ReceiveEnd(absl::OkStatus());
@@ -246,18 +260,15 @@ void GrpcCall::DropInput() {
   unwanted_ = true;
   if (reported_ == 0) return;
   std::string().swap(partial_);
-  std::string().swap(held_);
-  held_at_ = 0;
+  held_.clear();
+  held_bytes_ = 0;
   inflater_.reset();
   ReportBuffered();
 }
 
 void GrpcCall::ReportBuffered() {
-  const auto memory_of = [](const std::string& bytes) {
-    return bytes.empty() ? 0 : bytes.capacity();
-  };
-  const size_t bytes =
-      memory_of(partial_) + memory_of(held_) + (inflater_ == nullptr ? 0 : kInflaterBytes);
+  const size_t bytes = (partial_.empty() ? 0 : partial_.capacity()) + held_bytes_ +
+                       (inflater_ == nullptr ? 0 : kInflaterBytes);
   if (std::exchange(reported_, bytes) != bytes) OnBuffered(bytes);
 }
 

@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <span>
 #include <string>
@@ -48,6 +49,8 @@ class GrpcCall {
   // No message is taken after the present one.
   void Pause() { paused_ = true; }
   void Resume();
+  // How far the peer may send ahead in this call, instead of the session's limit.
+  void SetWindow(int32_t bytes);
   // Further messages are dropped.
   void RefuseInput() { unwanted_ = true; }
   bool takes_input() const { return !unwanted_ && !peer_ended_; }
@@ -57,9 +60,9 @@ class GrpcCall {
   // Whether bytes wait for the peer to take them, and whether the peer owes the rest of a message.
   bool awaits_reader() const { return unsent_ > 0 || wants_to_send_; }
   bool awaits_writer() const { return prefix_size_ > 0 && !paused_; }
-  // These grow with each piece of data.
-  uint32_t pieces_produced() const { return pieces_produced_; }
-  uint32_t pieces_received() const { return pieces_received_; }
+  // These wrap around.
+  uint32_t bytes_produced() const { return bytes_produced_; }
+  uint32_t bytes_received() const { return bytes_received_; }
 
  protected:
   GrpcCall();
@@ -72,6 +75,9 @@ class GrpcCall {
   std::string KeepMessage(std::string_view message);
   // The memory of unfinished and waiting messages has changed. It is 0 again before OnClosed.
   virtual void OnBuffered(size_t /*bytes*/) {}
+  // Another kBulkBytes have come.
+  static constexpr uint32_t kBulkBytes = 128 << 10;
+  virtual void OnBulk() {}
   // The peer sends nothing more. OK if it merely said so, and else the status of its trailers.
   virtual void OnPeerEnded(absl::Status why) = 0;
   // A message cannot be taken, and no later one will be.
@@ -91,6 +97,7 @@ class GrpcCall {
   // Input. The first two return how many bytes they have consumed.
   size_t Receive(std::string_view bytes);
   size_t TakeHeld();
+  void Hold(std::string_view bytes);
   void ReceiveEnd(absl::Status why);
   size_t Take(std::string_view bytes);
   bool BeginMessage();
@@ -106,8 +113,8 @@ class GrpcCall {
   GrpcSession* session_ = nullptr;
   int32_t stream_ = 0;
   uint32_t index_ = 0;  // among the session's calls
-  uint32_t pieces_received_ = 0;
-  uint32_t pieces_produced_ = 0;
+  uint32_t bytes_received_ = 0;
+  uint32_t bytes_produced_ = 0;
 
   size_t message_bytes_max_ = 0;
   Encoding encoding_ = Encoding::kIdentity;
@@ -122,8 +129,8 @@ class GrpcCall {
   size_t missing_ = 0;   // of the present message, as it is on the wire
   std::string partial_;  // its beginning
   std::unique_ptr<Inflater> inflater_;
-  std::string held_;    // It came while the call was paused.
-  size_t held_at_ = 0;  // What is before this was taken.
+  std::list<std::string> held_;  // It came while the call was paused.
+  size_t held_bytes_ = 0;        // of memory
   size_t reported_ = 0;
 
   GrpcMessage out_;

@@ -60,12 +60,6 @@ void Submitted(int result) { THOLOS_CHECK(!nghttp2_is_fatal(result)) << nghttp2_
 struct GrpcSession::Callbacks {
   static GrpcSession& Of(void* user) { return *static_cast<GrpcSession*>(user); }
 
-  static int BeginFrame(nghttp2_session* /*session*/, const nghttp2_frame_hd* /*frame*/,
-                        void* user) {
-    --Of(user).allowance_;
-    return 0;
-  }
-
   static int BeginHeaders(nghttp2_session* /*session*/, const nghttp2_frame* /*frame*/,
                           void* user) {
     Of(user).headers_.Clear();
@@ -107,7 +101,6 @@ struct GrpcSession::Callbacks {
   static int OnDataChunk(nghttp2_session* session, uint8_t /*flags*/, int32_t stream,
                          const uint8_t* data, size_t size, void* user) {
     GrpcSession& self = Of(user);
-    self.Earn(size);
     Submitted(nghttp2_session_consume_connection(session, size));
     GrpcCall* const call = self.Find(stream);
     const size_t taken = call == nullptr ? size : call->Receive(View(data, size));
@@ -172,10 +165,20 @@ struct GrpcSession::Callbacks {
                         const uint8_t* frame_header, size_t size, nghttp2_data_source* /*source*/,
                         void* user) {
     GrpcSession& self = Of(user);
-    self.Earn(size);
+    self.guard_.Earn(size);
     self.wire_->append(View(frame_header, kFrameHeaderBytes));
     self.producing_->Produce(size, self.wire_);
     return self.wire_->size() < self.wire_target_ ? 0 : NGHTTP2_ERR_PAUSE;
+  }
+
+  // The body for a client that is not gRPC's. It is cut if the client's window is smaller.
+  static ssize_t NextOfRefusal(nghttp2_session* /*session*/, int32_t /*stream*/, uint8_t* buffer,
+                               size_t size, uint32_t* flags, nghttp2_data_source* /*source*/,
+                               void* /*user*/) {
+    constexpr std::string_view kText = "This port serves gRPC.\n";
+    const size_t count = kText.copy(reinterpret_cast<char*>(buffer), size);
+    *flags |= NGHTTP2_DATA_FLAG_EOF;
+    return static_cast<ssize_t>(count);
   }
 
   static constexpr nghttp2_data_provider kProvider = {.source = {}, .read_callback = NextChunk};
@@ -186,7 +189,6 @@ GrpcSession::GrpcSession(Side side, GrpcLimits limits, Owner& owner) : side_(sid
   nghttp2_option* options = nullptr;
   THOLOS_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
   THOLOS_CHECK(nghttp2_option_new(&options) == 0);
-  nghttp2_session_callbacks_set_on_begin_frame_callback(callbacks, Callbacks::BeginFrame);
   nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, Callbacks::BeginHeaders);
   nghttp2_session_callbacks_set_on_header_callback(callbacks, Callbacks::OnHeader);
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, Callbacks::OnFrame);
@@ -199,7 +201,8 @@ GrpcSession::GrpcSession(Side side, GrpcLimits limits, Owner& owner) : side_(sid
   nghttp2_option_set_no_auto_window_update(options, 1);
   nghttp2_option_set_no_closed_streams(options, 1);
   // nghttp2's own limit of 1,000 would send away a client that cancels its watches.
-  nghttp2_option_set_stream_reset_rate_limit(options, kSavedFramesMax, kSavedFramesMax / 10);
+  nghttp2_option_set_stream_reset_rate_limit(options, Http2Guard::kSavedFramesMax,
+                                             Http2Guard::kSavedFramesMax / 10);
   const int error = side == Side::kDialling
                         ? nghttp2_session_client_new2(&session_, callbacks, this, options)
                         : nghttp2_session_server_new2(&session_, callbacks, this, options);
@@ -217,6 +220,8 @@ GrpcSession::~GrpcSession() {
 }
 
 void GrpcSession::SetLimits(GrpcLimits limits) {
+  // A call can have headers, trailers, a reset and an update of its window waiting.
+  queued_frames_max_ = (size_t{4} * limits.calls_max) + Http2Guard::kFreeFrames;
   const std::array<nghttp2_settings_entry, 4> settings = {{
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<uint32_t>(limits.window_bytes)},
       {NGHTTP2_SETTINGS_MAX_FRAME_SIZE, limits.frame_bytes_max},
@@ -253,13 +258,6 @@ void GrpcSession::GoAway() {
                                   NGHTTP2_NO_ERROR, nullptr, 0));
 }
 
-void GrpcSession::RenewAllowance() { allowance_ = std::max(allowance_, kFreeFrames); }
-
-// A piece of data pays for its own frame, for those that open, end and cancel its call, and for pings and updates of windows.
-void GrpcSession::Earn(size_t data_bytes) {
-  allowance_ = std::min(allowance_ + 8 + static_cast<int>(data_bytes / 128), kSavedFramesMax);
-}
-
 bool GrpcSession::over() const {
   return nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0;
 }
@@ -269,9 +267,13 @@ absl::Status GrpcSession::Receive(std::string_view* bytes) {
   const ssize_t taken = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const uint8_t*>(bytes->data()), bytes->size());
   if (taken < 0) return Broken(taken);
-  if (allowance_ < 0)
-    Submitted(nghttp2_session_terminate_session(session_, NGHTTP2_ENHANCE_YOUR_CALM));
-  bytes->remove_prefix(interrupted_ ? static_cast<size_t>(taken) : bytes->size());
+  // GOAWAY would not reach a peer that reads nothing.
+  if (nghttp2_session_get_outbound_queue_size(session_) > queued_frames_max_)
+    return Broken(NGHTTP2_ERR_FLOODED);
+  const size_t count = interrupted_ ? static_cast<size_t>(taken) : bytes->size();
+  if (const uint32_t error = guard_.Read(bytes->substr(0, count)))
+    Submitted(nghttp2_session_terminate_session(session_, error));
+  bytes->remove_prefix(count);
   return absl::OkStatus();
 }
 
@@ -321,6 +323,12 @@ void GrpcSession::CloseCalls(const absl::Status& why) {
   while (!calls_.empty()) Close(*calls_.back(), why);
 }
 
+void GrpcSession::SetWindow(GrpcCall& call, int32_t bytes) {
+  Submitted(
+      nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, call.stream_, bytes));
+  owner_.OnOutput();
+}
+
 void GrpcSession::MakeDue(GrpcCall& call) {
   if (std::exchange(call.is_due_, true)) return;
   due_.push_back(call.stream_);
@@ -347,7 +355,8 @@ void GrpcSession::OnRequest(int32_t stream, bool ends) {
   if (headers_.Get(":method") != "POST" ||
       !headers_.Get("content-type").starts_with(kContentType)) {
     const nghttp2_nv refusal = ConstantHeader(":status", "415");
-    return Submitted(nghttp2_submit_response(session_, stream, &refusal, 1, nullptr));
+    const nghttp2_data_provider body = {.source = {}, .read_callback = Callbacks::NextOfRefusal};
+    return Submitted(nghttp2_submit_response(session_, stream, &refusal, 1, &body));
   }
   if (headers_.list_bytes() > kHeaderBytesMax) {
     return SubmitStatusAlone(stream, {absl::StatusCode::kResourceExhausted,

@@ -5,9 +5,7 @@
 //   their messages and statuses, Ping() --> Produce() --> bytes for the peer
 //
 // HTTP/2 itself (frames, header compression, flow control, settings, pings) is nghttp2's. Any gRPC
-// peer can be on the other side, and it may be hostile. Frames that carry no data are paid for from
-// an allowance, which data fills in either direction. A peer that has used it up is sent away, so
-// floods of pings, settings, resets and empty frames all end alike.
+// peer can be on the other side, and it may be hostile (http2_guard.h).
 //
 // Confined to one thread. Produce(), Receive(), RunDueCalls() and CloseCalls() are not called from
 // events; everything else may be.
@@ -24,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "rpc/grpc_call.h"
 #include "rpc/grpc_headers.h"
+#include "rpc/http2_guard.h"
 
 struct nghttp2_session;
 
@@ -41,9 +40,6 @@ class GrpcSession {
   enum class Side : uint8_t { kDialling, kDialled };
 
   static constexpr uint32_t kHeaderBytesMax = 16 << 10;
-  // The allowance after RenewAllowance, and the most that a peer can save up.
-  static constexpr int kFreeFrames = 1000;
-  static constexpr int kSavedFramesMax = 100'000;
 
   class Owner {
    public:
@@ -75,7 +71,7 @@ class GrpcSession {
   void AnnounceGoAway();
   void GoAway();
   // The owner calls this every few seconds.
-  void RenewAllowance();
+  void RenewAllowance() { guard_.Renew(); }
 
   // Resumes and resets the calls that asked for it.
   void RunDueCalls();
@@ -103,13 +99,13 @@ class GrpcSession {
   void Close(GrpcCall& call, absl::Status why);
   void OnRequest(int32_t stream, bool ends);
   void OnResponse(GrpcCall& call, bool first, bool ends);
-  void Earn(size_t data_bytes);
 
   // For the calls.
   void SubmitHeaders(GrpcCall& call, std::span<const GrpcHeader> metadata);
   void SubmitTrailers(GrpcCall& call);
   void SubmitStatusAlone(int32_t stream, const GrpcStatus& status);
   void OfferData(GrpcCall& call);
+  void SetWindow(GrpcCall& call, int32_t bytes);
   void MakeDue(GrpcCall& call);
 
   const Side side_;
@@ -118,7 +114,8 @@ class GrpcSession {
   GrpcHeaders headers_;
   std::vector<GrpcCall*> calls_;
   std::vector<int32_t> due_;  // streams
-  int allowance_ = kFreeFrames;
+  Http2Guard guard_{side_ == Side::kDialled};
+  size_t queued_frames_max_ = 0;
   uint32_t chunks_ = 0;
   bool established_ = false;
   bool interrupted_ = false;

@@ -281,6 +281,7 @@ TEST(GrpcSession, FloodsOfFramesWithoutDataEndTheSession) {
       [](uint32_t) { return raw::Frame(raw::kPing, 0, "12345678"); },
       [](uint32_t) { return raw::Frame(raw::kSettings, 0, ""); },
       [](uint32_t) { return raw::Frame(raw::kData, 1, ""); },
+      [](uint32_t) { return raw::Frame(raw::kUnknown, 0, ""); },
       [](uint32_t) { return raw::Frame(raw::kWindowUpdate, 0, raw::BigEndian(1)); },
       [](uint32_t stream) { return raw::Frame(raw::kPriority, stream, raw::BigEndian(0) + '\1'); },
       [](uint32_t stream) { return raw::Request(stream); },
@@ -293,14 +294,35 @@ TEST(GrpcSession, FloodsOfFramesWithoutDataEndTheSession) {
     ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(1)).ok());
     std::string last;
     int sent = 0;
-    for (; !server.session.over() && sent <= GrpcSession::kFreeFrames; ++sent) {
+    for (; !server.session.over() && sent <= Http2Guard::kFreeFrames; ++sent) {
       ASSERT_TRUE(server.Give(floods[kind](3 + (2 * sent))).ok());
       last = server.Take();
     }
     EXPECT_TRUE(server.session.over()) << kind;
-    EXPECT_GT(sent, GrpcSession::kFreeFrames / 3) << kind;
+    EXPECT_GT(sent, Http2Guard::kFreeFrames / 3) << kind;
     constexpr uint32_t kEnhanceYourCalm = 11;
     EXPECT_TRUE(last.ends_with(raw::BigEndian(kEnhanceYourCalm))) << kind;
+  }
+}
+
+TEST(GrpcSession, APeerThatReadsNothingCannotPileUpRefusals) {
+  RecordedSession server(Side::kDialled);
+  ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(1)).ok());
+  uint32_t stream = 3;
+  while (stream < 10'000 &&
+         server.Give(raw::Request(stream) + raw::Frame(raw::kData, 1, raw::Message(""))).ok())
+    stream += 2;
+  EXPECT_LT(stream, 3000);
+}
+
+TEST(GrpcSession, FramesOfEndedStreamsEndTheSession) {
+  const std::string reset = raw::Frame(raw::kReset, 3, raw::BigEndian(8));
+  for (const std::string& frames :
+       {reset + raw::Frame(raw::kData, 3, "late"), reset + raw::Request(3), raw::Request(1)}) {
+    RecordedSession server(Side::kDialled, kManyCalls);
+    ASSERT_TRUE(server.Give(raw::Preface() + raw::Request(3) + frames, 5).ok());
+    server.Take();
+    EXPECT_TRUE(server.session.over());
   }
 }
 

@@ -95,7 +95,8 @@ enum FrameType : uint8_t {
   kSettings,
   kPing = 6,
   kGoAway,
-  kWindowUpdate
+  kWindowUpdate,
+  kUnknown = 0xee
 };
 inline constexpr uint8_t kEndStream = 1;
 

@@ -192,6 +192,14 @@ class CallContext {
             (now.of_strangers == 0 || of_strangers <= options_.request_bytes_max / 8));
   }
 
+  // Large windows promise at most half of request_bytes_max.
+  bool TakeWindow(int64_t bytes) {
+    if ((window_bytes_ += bytes) <= options_.request_bytes_max / 2) return true;
+    GiveWindow(bytes);
+    return false;
+  }
+  void GiveWindow(int64_t bytes) { window_bytes_ -= bytes; }
+
   // Whoever can should not bring more.
   bool Crowded(uint64_t key) const {
     return bytes_in_work_.load(std::memory_order_relaxed) > options_.request_bytes_max / 2 &&
@@ -259,6 +267,7 @@ class CallContext {
   std::vector<std::unique_ptr<Shard>> shards_;
   std::atomic<int64_t> arriving_bytes_ = 0;
   std::atomic<int64_t> stranger_bytes_ = 0;  // of these
+  std::atomic<int64_t> window_bytes_ = 0;
   std::atomic<int64_t> bytes_in_work_{0};
   std::atomic<int64_t> unfinished_bytes_{0};  // of pages that are being read
   std::array<std::atomic<int64_t>, kAccounts> bytes_by_key_ = {};

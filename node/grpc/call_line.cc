@@ -17,7 +17,8 @@ constexpr int64_t kTakenCalls = 50;
 bool CallLine::HasRoom() {
   if (slots_.Many() && clock_.Now() >= probe_after_) Probe();
   const base::Account account = base::CurrentOwner().account();
-  return !std::ranges::contains(lines_, account, &Line::account) && !slots_.Full(account);
+  return std::ranges::find(lines_, account, &Line::account) == lines_.end() &&
+         !slots_.Full(account);
 }
 
 CallLine::Turn CallLine::Take(int64_t bytes) {

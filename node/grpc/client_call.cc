@@ -34,6 +34,8 @@ ClientCall* ClientCall::Open(std::shared_ptr<ClientCall> call) {
 }
 
 void ClientCall::OnClosed(absl::Status /*why*/) {
+  HoldForStranger(0);
+  GiveWindowBack();
   THOLOS_CHECK(arriving_.all == 0);
   const std::shared_ptr<ClientCall> last = std::move(self_);
   connection_ = nullptr;
@@ -71,6 +73,7 @@ base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogIn() {
 }
 
 base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogInAtHome() {
+  has_tried_login_ = true;
   if (CurrentLogin() == nullptr) {
     const base::OwnerScope scope(context_.callers().OwnerOfLogin(key()));
     co_await base::Yield();
@@ -88,24 +91,51 @@ base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogInAtHome
   co_return credentials_->login;
 }
 
-void ClientCall::OnBuffered(size_t bytes) {
-  const bool is_stranger = connection_->is_stranger();
-  const auto size = static_cast<int64_t>(bytes);
+bool ClientCall::Charge() {
+  const auto size = static_cast<int64_t>(buffered_ + held_for_stranger_);
   const bool grows = size > arriving_.all;
-  const bool fits =
-      context_.HoldArriving({size, is_stranger ? size : 0}, traits_.is_shared, &arriving_);
-  if (!grows || !takes_input()) return;
-  if (!fits && !claim().is_local_socket) {
-    const absl::Status refusal =
-        base::Overloaded("too many bytes of requests are arriving at once");
-    context_.failures().Note(refusal);
-    RefuseInput();
-    return Abort(refusal);
-  }
-  if (!is_stranger || bytes <= kStrangerBytesMax) return;
+  if (context_.HoldArriving({size, connection_->is_stranger() ? size : 0}, traits_.is_shared,
+                            &arriving_) ||
+      !grows || claim().is_local_socket)
+    return true;
+  const absl::Status refusal = base::Overloaded("too many bytes of requests are arriving at once");
+  context_.failures().Note(refusal);
+  RefuseInput();
+  Abort(refusal);
+  return false;
+}
+
+void ClientCall::HoldForStranger(size_t bytes) {
+  if (connection_ == nullptr || !connection_->is_stranger()) bytes = 0;
+  if (std::exchange(held_for_stranger_, bytes) != bytes) Charge();
+}
+
+void ClientCall::OnBulk() {
+  if (has_large_window_ || connection_->is_stranger() || !context_.TakeWindow(kLargeWindowBytes))
+    return;
+  has_large_window_ = true;
+  SetWindow(kLargeWindowBytes);
+}
+
+void ClientCall::GiveWindowBack() {
+  if (!std::exchange(has_large_window_, false)) return;
+  context_.GiveWindow(kLargeWindowBytes);
+  SetWindow(kWindowBytes);
+}
+
+void ClientCall::OnBuffered(size_t bytes) {
+  const bool grows = std::exchange(buffered_, bytes) < bytes;
+  if (!Charge() || !grows || !takes_input() || !connection_->is_stranger() ||
+      bytes <= kStrangerBytesMax)
+    return;
   Pause();
   if (!std::exchange(logs_in_to_read_on_, true))
     base::SpawnDetached(home_, LogInToReadOn(shared_from_this()));
+}
+
+// An idle session is not sent away if its credentials are valid. If they are not, its first message gets the error.
+base::Task<void> ClientCall::LogInToStay(std::shared_ptr<ClientCall> /*self*/) {
+  (co_await LogInAtHome()).IgnoreError();
 }
 
 base::Task<void> ClientCall::LogInToReadOn(std::shared_ptr<ClientCall> /*self*/) {
@@ -115,17 +145,20 @@ base::Task<void> ClientCall::LogInToReadOn(std::shared_ptr<ClientCall> /*self*/)
   Abort(login.status());
 }
 
-absl::Duration ClientCall::Stall::Note(bool waits, uint32_t pieces_now) {
-  ticks = std::exchange(pieces, pieces_now) == pieces_now && waits ? ticks + 1 : 0;
+absl::Duration ClientCall::Stall::Note(bool waits, uint32_t bytes_now) {
+  ticks = std::exchange(bytes, bytes_now) == bytes_now && waits ? ticks + 1 : 0;
   return ticks * rpc::GrpcSocket::kTick;
 }
 
 void ClientCall::CheckTimeouts(base::MonotonicTime now) {
+  if (traits_.is_shared && connection_->is_stranger() && !std::exchange(has_tried_login_, true))
+    base::SpawnDetached(home_, LogInToStay(shared_from_this()));
+  if (buffered_ == 0 && bytes_received() - input_.bytes < kBulkBytes) GiveWindowBack();
   const absl::Duration limit = context_.options().stall_timeout;
   const bool owes_request = takes_input() && (awaits_writer() || traits_.awaits_request);
   const bool owes_reading = is_finishing() || (awaits_reader() && !traits_.may_pause_reading);
-  if (output_.Note(owes_reading, pieces_produced()) > limit) return Reset();
-  if (input_.Note(owes_request, pieces_received()) > limit) {
+  if (output_.Note(owes_reading, bytes_produced()) > limit) return Reset();
+  if (input_.Note(owes_request, bytes_received()) > limit) {
     RefuseInput();
     return Abort(base::Overloaded("the request has stopped arriving"));
   }

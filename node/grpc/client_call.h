@@ -48,6 +48,9 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   // A connection that has not logged in may hold this much of each call. A call that brings more logs in first.
   static constexpr size_t kStrangerBytesMax = 32 << 10;
   static constexpr size_t kMessageBytesMax = 64 << 20;
+  // A call that brings much gets the larger window while the node has memory for it. That carries 25 MB/s on a link of 80 ms.
+  static constexpr int32_t kWindowBytes = 256 << 10;
+  static constexpr int32_t kLargeWindowBytes = 2 << 20;
 
   // The result must be given to a session.
   static ClientCall* Open(std::shared_ptr<ClientCall> call);
@@ -75,6 +78,8 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   // Sends the response's headers if they are needed or `metadata` has any. It precedes the first message.
   void SendMetadata(std::vector<rpc::GrpcHeader> metadata = {});
   void End(const absl::Status& status);
+  // On a stranger's connection, charges a message that the call keeps until its client reads. This may abort the call.
+  void HoldForStranger(size_t bytes);
 
   template <typename Work>
   void RunOn(base::Loop& loop, Work work) {
@@ -100,15 +105,20 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
  private:
   // For how long the bytes of one direction have not moved.
   struct Stall {
-    absl::Duration Note(bool waits, uint32_t pieces_now);
-    uint32_t pieces = 0;
+    absl::Duration Note(bool waits, uint32_t bytes_now);
+    uint32_t bytes = 0;
     int ticks = 0;
   };
 
   void OnBuffered(size_t bytes) final;
+  void OnBulk() final;
+  // Returns false if it has refused the call.
+  bool Charge();
+  void GiveWindowBack();
   void OnMalformed(absl::Status why) final { Abort(why); }
   void OnClosed(absl::Status why) final;
   base::Task<absl::StatusOr<std::shared_ptr<const Login>>> LogInAtHome();
+  base::Task<void> LogInToStay(std::shared_ptr<ClientCall> self);
   base::Task<void> LogInToReadOn(std::shared_ptr<ClientCall> self);
 
   ClientConnection* connection_;
@@ -118,7 +128,11 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   const base::Deadline ends_at_;
   std::atomic<bool> gone_ = false;
   bool wants_cluster_id_;
+  bool has_tried_login_ = false;
   bool logs_in_to_read_on_ = false;
+  bool has_large_window_ = false;
+  size_t buffered_ = 0;
+  size_t held_for_stranger_ = 0;
   CallContext::Arriving arriving_;
   Stall input_;
   Stall output_;

@@ -10,7 +10,8 @@ namespace tholos::node {
 namespace {
 
 // Each watch of a stock stub is a call. Clients that do not wait for the settings assume 100 calls and HTTP/2's default window.
-constexpr rpc::GrpcLimits kClientLimits = {.calls_max = 20'000, .window_bytes = 2 << 20};
+constexpr rpc::GrpcLimits kClientLimits = {.calls_max = 20'000,
+                                           .window_bytes = ClientCall::kWindowBytes};
 constexpr rpc::GrpcLimits kStrangerLimits = {.calls_max = 128, .window_bytes = 65'535};
 
 // For TLS and HTTP/2's preface.

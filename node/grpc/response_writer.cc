@@ -11,7 +11,7 @@ namespace tholos::node {
 namespace {
 
 // Beyond this, all are forgotten and encoded again when they are needed.
-constexpr size_t kKnownColumnsMax = 8192;
+constexpr size_t kKnownBytesMax = 4 << 20;
 
 }  // namespace
 
@@ -72,11 +72,14 @@ void ResponseWriter::Append(const cql::RowsResult& rows, const ResponseOptions& 
 
 ResponseWriter::KnownColumns& ResponseWriter::Know(const cql::ResultReceiver::Columns& columns) {
   if (const auto found = known_.find(columns.get()); found != known_.end()) return found->second;
-  if (known_columns_ > kKnownColumnsMax) {
+  if (known_bytes_ > kKnownBytesMax) {
     known_.clear();
-    known_columns_ = 0;
+    known_bytes_ = 0;
   }
-  known_columns_ += 1 + columns->size();
+  // An entry has each name twice.
+  known_bytes_ += sizeof(KnownColumns);
+  for (const cql::ResultColumn& column : *columns)
+    known_bytes_ += 2 * (sizeof(column) + column.name.size() + column.type.name().size());
   return known_[columns.get()] = {columns};
 }
 

@@ -42,7 +42,7 @@ class ResponseWriter {
   void AppendTypedRows(const cql::RowsResult& rows, std::string* out);
 
   absl::flat_hash_map<const void*, KnownColumns> known_;
-  size_t known_columns_ = 0;  // of all entries
+  size_t known_bytes_ = 0;  // of all entries
   v1::Value value_;
 };
 

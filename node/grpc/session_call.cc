@@ -56,7 +56,9 @@ struct CallView {
 struct Answers {
   std::string encoded;
   int count = 0;
-  int64_t admitted_bytes = 0;  // They are given back when the connection has taken it.
+  // These are given back when the connection has taken it. Refusals count only in the second, which is the session's own.
+  int64_t admitted_bytes = 0;
+  int64_t bytes = 0;
 };
 
 int ShardOfSession(const CallStart& start) {
@@ -83,6 +85,8 @@ class SessionCall final : public ClientCall {
   // Calls that wait for their slice are not admitted yet. Beyond this, the stream is not read.
   static constexpr int64_t kUnstartedBytesMax = 256 << 10;
   static constexpr int64_t kMessageOverhead = 64;
+  // A session whose calls are refused starts no further one while so much of its answers is not sent.
+  static constexpr int64_t kRefusalBytesMax = 4 << 10;
   // A larger answer has a response of its own, and a response of this size takes no further one. So they stay far below the 4 MiB that
   // clients accept by default.
   static constexpr size_t kSharedResponseBytes = 256 << 10;
@@ -90,6 +94,7 @@ class SessionCall final : public ClientCall {
   struct Message {
     std::string bytes;
     base::MonotonicTime arrived;
+    int64_t weight;      // in `unstarted_bytes_`
     size_t started = 0;  // of its bytes
   };
 
@@ -102,8 +107,12 @@ class SessionCall final : public ClientCall {
   }
 
   bool OnMessage(std::string_view bytes) override {
-    if ((unstarted_bytes_ += std::ssize(bytes) + kMessageOverhead) >= kUnstartedBytesMax) Pause();
-    RunOn(worker_, [this, message = Message{KeepMessage(bytes), context_.Now()}]() mutable {
+    // A stranger has one message waiting at most.
+    const int64_t weight =
+        connection()->is_stranger() ? kUnstartedBytesMax : std::ssize(bytes) + kMessageOverhead;
+    if ((unstarted_bytes_ += weight) >= kUnstartedBytesMax) Pause();
+    HoldForStranger(bytes.size());
+    RunOn(worker_, [this, message = Message{KeepMessage(bytes), context_.Now(), weight}]() mutable {
       if (!end_.has_value()) unstarted_.push_back(std::move(message));
       if (is_starting_ || is_scheduled_) return;
       if (base::CurrentOwner().work_class == owner_.work_class) return StartCalls();
@@ -123,15 +132,14 @@ class SessionCall final : public ClientCall {
 
   void OnWritable() override {
     if (ready_.empty()) return;
-    Answers answers = std::move(ready_.front());
+    sending_ = std::move(ready_.front());
     ready_.pop_front();
-    CountRequests(answers.count);
-    sending_bytes_ = answers.admitted_bytes;
-    Send(rpc::MakeGrpcMessage(std::move(answers.encoded)));
+    CountRequests(sending_.count);
+    Send(rpc::MakeGrpcMessage(std::move(sending_.encoded)));
     Deliver();
   }
 
-  void OnProduced() override { GiveBack(std::exchange(sending_bytes_, 0)); }
+  void OnProduced() override { GiveBack(std::exchange(sending_, {})); }
 
   void OnGone() override {
     OnProduced();
@@ -140,7 +148,7 @@ class SessionCall final : public ClientCall {
 
   void Deliver() {
     if (!is_open()) {
-      for (const Answers& answers : ready_) GiveBack(answers.admitted_bytes);
+      for (const Answers& answers : ready_) GiveBack(answers);
       ready_.clear();
     } else if (!ready_.empty()) {
       WantToSend();
@@ -149,11 +157,10 @@ class SessionCall final : public ClientCall {
     }
   }
 
-  void GiveBack(int64_t bytes) {
-    context_.Give(bytes, key());
-    const int64_t limit = context_.options().session_answer_bytes_max;
-    const int64_t before = unsent_bytes_.fetch_sub(bytes);
-    if (before >= limit && before - bytes < limit) RunOn(worker_, [this] { Schedule(); });
+  void GiveBack(const Answers& answers) {
+    context_.Give(answers.admitted_bytes, key());
+    unsent_bytes_ -= answers.bytes;
+    if (awaits_sending_ && awaits_sending_.exchange(false)) RunOn(worker_, [this] { Schedule(); });
   }
 
   // The worker runs the rest.
@@ -183,23 +190,24 @@ class SessionCall final : public ClientCall {
     for (int started = 1; !unstarted_.empty() && MayStart(); ++started) {
       const bool has_ended_message = StartNextCall(may_skip_admission);
       if ((has_ended_message && !HasLogin()) ||
-          ((started & check_mask) == 0 && base::SliceIsOver())) {
-        Schedule();
+          ((started & check_mask) == 0 && base::SliceIsOver()))
         break;
-      }
     }
     is_starting_ = false;
     // The answers that were made at once are admitted together.
     context_.Give(-unadmitted_bytes_, key());
     unsent_bytes_ += std::exchange(unadmitted_bytes_, 0);
+    // Either the home shard sees the flag, or this sees what it has sent.
+    if (!unstarted_.empty()) awaits_sending_ = true;
+    if (!unstarted_.empty() && MayStart()) Schedule();
     EndIfDone();
   }
 
   bool MayStart() const {
     const ClientServiceOptions& options = context_.options();
     return running_ < options.session_calls_max &&
-           unsent_bytes_.load(std::memory_order_relaxed) + unadmitted_bytes_ <
-               options.session_answer_bytes_max &&
+           unsent_bytes_ + unadmitted_bytes_ <
+               (is_refused_ ? kRefusalBytesMax : options.session_answer_bytes_max) &&
            (unstarted_.front().started > 0 || running_ == 0 || !context_.Crowded(key()));
   }
 
@@ -222,19 +230,24 @@ class SessionCall final : public ClientCall {
     }
     message.started = message.bytes.size() - in.remaining();
     if (!in.AtEnd()) return false;
-    const int64_t bytes = std::ssize(message.bytes) + kMessageOverhead;
+    const int64_t bytes = message.weight;
     unstarted_.pop_front();
     has_new_login_ = false;
     const int64_t before = unstarted_bytes_.fetch_sub(bytes);
     if (before >= kUnstartedBytesMax && before - bytes < kUnstartedBytesMax)
-      RunOn(home_, [this] { Resume(); });
+      RunOn(home_, [this] {
+        HoldForStranger(0);
+        Resume();
+      });
     return true;
   }
 
   void Start(const CallView& call, base::MonotonicTime arrived, bool may_skip_admission) {
+    if (!login_.ok()) return Refuse(call.id, login_.status());
     if (!call.kind.has_value())
-      return Fail(call.id,
-                  base::InvalidRequest("a call that is neither prepare, execute nor batch"));
+      return Refuse(call.id,
+                    base::InvalidRequest("a call that is neither prepare, execute nor batch"));
+    is_refused_ = false;
     const ClientServiceOptions& options = context_.options();
     const base::Deadline deadline =
         arrived + (call.timeout_ms == 0
@@ -252,8 +265,7 @@ class SessionCall final : public ClientCall {
     }
     CallContext::Admission admission =
         Admit(std::ssize(call.request) + CallContext::kSessionCallBytes);
-    if (!admission) return Fail(call.id, context_.Refusal());
-    if (!login_.ok()) return Fail(call.id, login_.status());
+    if (!admission) return Refuse(call.id, context_.Refusal());
     if (running_++ == 0) while_running_ = shared_from_this();
     if (auto* const write = std::get_if<ShortWrite>(&path)) {
       AwaitWrite(call.id, std::move(admission), std::move(*write));
@@ -302,7 +314,14 @@ class SessionCall final : public ClientCall {
     EndIfDone();
   }
 
-  void Fail(uint64_t id, const absl::Status& why, CallContext::Admission* admission = nullptr) {
+  // The node's budget is not charged for this answer, which would keep others out.
+  void Refuse(uint64_t id, const absl::Status& why) {
+    is_refused_ = true;
+    CallContext::Admission none;
+    Fail(id, why, &none);
+  }
+
+  void Fail(uint64_t id, const absl::Status& why, CallContext::Admission* admission) {
     context_.failures().Note(why);
     login_has_ended_ |= cql::auth::IsLoginEnded(why);
     v1::Error error;
@@ -328,16 +347,16 @@ class SessionCall final : public ClientCall {
       const NestedField message(field, expected_bytes, &answers.encoded);
       append(&answers.encoded);
     }
-    const int64_t bytes = admission != nullptr
-                              ? admission->Release()
-                              : static_cast<int64_t>(answers.encoded.size() - start);
+    const auto size = static_cast<int64_t>(answers.encoded.size() - start);
+    const int64_t admitted = admission != nullptr ? admission->Release() : size;
     ++answers.count;
-    answers.admitted_bytes += bytes;
-    if (is_starting_ && admission == nullptr) {
-      unadmitted_bytes_ += bytes;
+    answers.admitted_bytes += admitted;
+    answers.bytes += std::max(admitted, size);
+    if (admission == nullptr) {
+      THOLOS_CHECK(is_starting_);
+      unadmitted_bytes_ += size;
     } else {
-      THOLOS_CHECK(admission != nullptr);
-      unsent_bytes_ += bytes;
+      unsent_bytes_ += std::max(admitted, size);
     }
     if (!is_first) return;
     // A stream that is open takes its answers in a later piece of work.
@@ -356,6 +375,7 @@ class SessionCall final : public ClientCall {
         ready_.back().encoded += answers.encoded;
         ready_.back().count += answers.count;
         ready_.back().admitted_bytes += answers.admitted_bytes;
+        ready_.back().bytes += answers.bytes;
       }
       if (status.has_value()) status_ = std::move(status);
       Deliver();
@@ -384,11 +404,12 @@ class SessionCall final : public ClientCall {
   const int shard_;
   base::Loop& worker_;
   std::atomic<int64_t> unstarted_bytes_ = 0;
-  std::atomic<int64_t> unsent_bytes_ = 0;  // admitted ones
+  std::atomic<int64_t> unsent_bytes_ = 0;
+  std::atomic<bool> awaits_sending_ = false;  // The worker wants to hear when they become fewer.
 
   // These belong to the home shard.
   std::deque<Answers> ready_;
-  int64_t sending_bytes_ = 0;
+  Answers sending_;
   std::optional<absl::Status> status_;  // It follows `ready_`.
 
   // These belong to the worker.
@@ -403,6 +424,7 @@ class SessionCall final : public ClientCall {
   bool has_new_login_ = false;  // It counts for the first message, even if it has failed.
   bool login_has_ended_ = false;
   bool is_logging_in_ = false;
+  bool is_refused_ = false;  // its last call
   bool is_starting_ = false;
   bool is_scheduled_ = false;
 };

@@ -42,7 +42,7 @@ void AddFiles(const google::protobuf::FileDescriptor* first,
     files[i]->CopyTo(&file);
     out->add_file_descriptor_proto(file.SerializeAsString());
     for (int j = 0; j < files[i]->dependency_count(); ++j)
-      if (!std::ranges::contains(files, files[i]->dependency(j)))
+      if (std::ranges::count(files, files[i]->dependency(j)) == 0)
         files.push_back(files[i]->dependency(j));
   }
 }

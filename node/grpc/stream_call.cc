@@ -98,6 +98,7 @@ void StreamCall::StartWrite(std::string message) {
   if (is_gone()) return;
   written_.Reset();
   RunOn(home_, [this, message = std::move(message)]() mutable {
+    HoldForStranger(message.size());
     SendMetadata();
     Send(rpc::MakeGrpcMessage(std::move(message)));
   });
@@ -110,6 +111,7 @@ base::Task<absl::Status> StreamCall::Write(std::string message) {
 }
 
 void StreamCall::OnProduced() {
+  HoldForStranger(0);
   if (!is_finishing()) RunOn(worker_, [this] { written_.Set(); });
 }
 
