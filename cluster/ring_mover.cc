@@ -107,6 +107,14 @@ base::Task<absl::Status> PrepareAndReport(RangeCleanup* cleanup,
   co_return status;
 }
 
+bool IsOldReplica(const ring::ClusterState& state, const ring::NodeId& node,
+                  const data::TableId& table, const data::TokenRange& range) {
+  const auto schema = state.schema().FindTable(table);
+  return schema == nullptr ||
+         std::ranges::count(
+             state.ReplicasOf(schema->keyspace, range.end).value_or(ring::ReplicaSet()), node) > 0;
+}
+
 }  // namespace
 
 // What the tasks of one round of fetching share.
@@ -584,13 +592,21 @@ base::Task<absl::Status> RingMover::FetchFrom(ring::NodeId source, const Piece& 
   if (!address.has_value())
     return base::Task<absl::Status>::Ready(
         absl::UnavailableError("the source is not known any more"));
+  // A neighbour restores ranges that it has streamed only after the change, so it is not waited for (ring_remote.cc).
+  const bool is_neighbour =
+      !IsOldReplica(*metadata().State(), source, piece.table, piece.ranges.at(0));
   replica::RangeFetcher::Request request{
       .from = *address,
       .what = {{piece.table, base::StrCat(self().ToString(), ".", plan, ".", ++names_)},
                piece.ranges},
       .epoch = metadata().epoch,
       // Other replicas may be able to stream what a dead source cannot.
-      .stop = [this, plan, source] { return !GoesOn(plan) || IsGivenUp(source); },
+      .stop =
+          [this, plan, source, is_neighbour] {
+            return !GoesOn(plan) || IsGivenUp(source) ||
+                   (is_neighbour && !failed_neighbours_.contains(source) &&
+                    RepairNotice::Of(deps_.gossiper.state().Find(source)).restoring);
+          },
       .received = &progress_.bytes,
       .rows = &progress_.rows,
       .source = source,
