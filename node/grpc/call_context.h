@@ -62,10 +62,11 @@ class CallContext {
   base::Deadline DefaultDeadline() const { return deps_.clock.Now() + options_.timeout_default; }
   // `ends_at` is the call's deadline, or infinite. At that time the client ends the call with an error
   // of its own: the node gives up a little earlier, so that the client hears what was waited for.
-  base::Deadline DeadlineBefore(base::Deadline ends_at) const {
-    if (ends_at == base::Deadline::Infinite()) return DefaultDeadline();
-    const absl::Duration remaining = ends_at - Now();
-    return DeadlineIn(remaining - std::clamp(remaining / 10, absl::ZeroDuration(), kAnswerTime));
+  base::Deadline DeadlineBefore(base::Deadline ends_at, base::MonotonicTime now) const {
+    if (ends_at == base::Deadline::Infinite()) return now + options_.timeout_default;
+    const absl::Duration remaining = ends_at - now;
+    const absl::Duration margin = remaining >= 10 * kAnswerTime ? kAnswerTime : remaining / 10;
+    return now + std::min(remaining - margin, options_.timeout_max);
   }
 
   // Bytes admitted: of a request that is worked on, and of its answer until it is sent; given

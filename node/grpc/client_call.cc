@@ -60,10 +60,9 @@ void ClientCall::CountRequests(int64_t count) const {
   if (connection_ != nullptr) connection_->CountRequests(count);
 }
 
-const Login* ClientCall::CurrentLogin() const {
+const Login* ClientCall::CurrentLogin(base::MonotonicTime now) const {
   const Login* const login = credentials_->login.get();
-  return login != nullptr && context_.Now() < login->expires &&
-                 login->book == context_.logins().book()
+  return login != nullptr && now < login->expires && login->book == context_.logins().book()
              ? login
              : nullptr;
 }
@@ -74,11 +73,11 @@ base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogIn() {
 
 base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogInAtHome() {
   has_tried_login_ = true;
-  if (CurrentLogin() == nullptr) {
+  if (CurrentLogin(context_.Now()) == nullptr) {
     const base::OwnerScope scope(context_.callers().OwnerOfLogin(key()));
     co_await base::Yield();
     // Another call may have logged in meanwhile.
-    if (CurrentLogin() == nullptr) {
+    if (CurrentLogin(context_.Now()) == nullptr) {
       cluster::RoleBook::Ptr book = context_.logins().book();
       THOLOS_CO_ASSIGN_OR_RETURN(Caller caller, co_await context_.logins().Identify(claim()));
       const base::WorkOwner owner = context_.callers().OwnerOf(caller, key());

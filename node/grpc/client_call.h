@@ -62,8 +62,10 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   const Claim& claim() const { return credentials_->claim; }
   uint64_t key() const { return credentials_->key; }
   bool is_gone() const { return gone_.load(std::memory_order_relaxed); }
-  // That of a statement or page that begins now.
-  base::Deadline deadline() const { return context_.DeadlineBefore(ends_at_); }
+  // That of a statement or page that begins at `now`.
+  base::Deadline deadline(base::MonotonicTime now) const {
+    return context_.DeadlineBefore(ends_at_, now);
+  }
   CallContext::Admission Admit(int64_t bytes) { return context_.Admit(bytes, key(), &gone_); }
   base::Task<absl::StatusOr<std::shared_ptr<const Login>>> LogIn();
 
@@ -71,7 +73,8 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   explicit ClientCall(const CallStart& start);
 
   // Null unless the credentials were valid a moment ago, and no role has changed since.
-  const Login* CurrentLogin() const;
+  const Login* CurrentLogin(base::MonotonicTime now) const;
+  absl::StatusOr<std::shared_ptr<const Login>> last_login() const { return credentials_->login; }
   // Null after the stream has closed.
   ClientConnection* connection() const { return connection_; }
   void CountRequests(int64_t count) const;

@@ -152,17 +152,18 @@ inline bool PlainRequest::TakeOption(const WireField& field, const OptionFields&
 
 bool PlainRequest::TakeTypedValue(std::string_view encoded) {
   constexpr uint32_t kUnsetLength = UINT32_MAX - 1;
-  if (!value_.ParseFromArray(encoded.data(), static_cast<int>(encoded.size())) ||
-      !value_.name().empty() || value_.has_literal())
+  const ScratchValue value(values_, encoded.size());
+  if (!value->ParseFromArray(encoded.data(), static_cast<int>(encoded.size())) ||
+      !value->name().empty() || value->has_literal())
     return false;
   if (typed_.empty() || typed_.back().statement != statements_.size() - 1)
     typed_.push_back({statements_.size() - 1, typed_values_.size(), kinds_.size()});
-  kinds_.push_back(ToKind(value_));
-  if (value_.has_unset()) {
+  kinds_.push_back(ToKind(*value));
+  if (value->has_unset()) {
     cql::AppendLength(kUnsetLength, &typed_values_);
     return true;
   }
-  const absl::StatusOr<data::Value> bytes = ToBytes(value_);
+  const absl::StatusOr<data::Value> bytes = ToBytes(*value);
   if (bytes.ok()) cql::AppendValue(*bytes, &typed_values_);
   return bytes.ok();
 }

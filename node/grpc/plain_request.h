@@ -57,7 +57,7 @@ class PlainRequest {
   std::vector<Typed> typed_;
   std::string typed_values_;
   std::vector<cql::GivenKind> kinds_;
-  v1::Value value_;
+  ScratchValue::Memory values_;
   std::vector<std::string_view> key_;
 };
 

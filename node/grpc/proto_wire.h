@@ -24,7 +24,7 @@ struct WireField {
 };
 
 // Reads the next field. False: `in` is at its end, or has failed.
-inline bool ReadWireField(base::Reader& in, WireField* field) {
+[[gnu::always_inline]] inline bool ReadWireField(base::Reader& in, WireField* field) {
   if (in.remaining() == 0) return false;
   field->tag = in.Varint();
   switch (field->tag < VarintTag(1) ? UINT64_MAX : field->tag & 7) {

@@ -88,10 +88,10 @@ void ResponseWriter::AppendTypedRows(const cql::RowsResult& rows, std::string* o
   for (uint32_t i = 0; i < rows.row_count; ++i) {
     const NestedField row(v1::RowsPage::kRowsFieldNumber, rows.rows.size() / rows.row_count, out);
     for (const cql::ResultColumn& column : *rows.columns) {
-      if (const std::optional<std::string_view> bytes = reader.Next())
-        ToTypedValue(column.type, *bytes, &value_);
-      PutMessageField(v1::Row::kValuesFieldNumber, value_, out);
-      value_.Clear();
+      const std::optional<std::string_view> bytes = reader.Next();
+      const ScratchValue value(values_, bytes.value_or("").size());
+      if (bytes.has_value()) ToTypedValue(column.type, *bytes, &*value);
+      PutMessageField(v1::Row::kValuesFieldNumber, *value, out);
     }
   }
 }

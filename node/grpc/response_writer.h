@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "cql/query_processor.h"
 #include "node/grpc/arrow_page.h"
+#include "node/grpc/scratch_value.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
 namespace tholos::node {
@@ -43,7 +44,7 @@ class ResponseWriter {
 
   absl::flat_hash_map<const void*, KnownColumns> known_;
   size_t known_bytes_ = 0;  // of all entries
-  v1::Value value_;
+  ScratchValue::Memory values_;
 };
 
 }  // namespace tholos::node

@@ -337,7 +337,8 @@ class SessionCall final : public ClientCall {
     std::deque<Answers>& responses = is_home ? ready_ : staged_;
     const bool is_first = responses.empty();
     if (is_first || responses.back().encoded.size() + expected_bytes > kSharedResponseBytes)
-      responses.emplace_back().encoded.reserve(expected_bytes + 1000);
+      responses.emplace_back().encoded.reserve(
+          expected_bytes + std::min(last_response_bytes_, kSharedResponseBytes) + 200);
     Answers& answers = responses.back();
     const size_t start = answers.encoded.size();
     {
@@ -349,6 +350,7 @@ class SessionCall final : public ClientCall {
     }
     const auto size = static_cast<int64_t>(answers.encoded.size() - start);
     const int64_t admitted = admission != nullptr ? admission->Release() : size;
+    last_response_bytes_ = answers.encoded.size();
     ++answers.count;
     answers.admitted_bytes += admitted;
     answers.bytes += std::max(admitted, size);
@@ -416,6 +418,7 @@ class SessionCall final : public ClientCall {
   std::deque<Message> unstarted_;
   std::deque<Answers> staged_;  // for another home shard
   int64_t unadmitted_bytes_ = 0;
+  size_t last_response_bytes_ = 0;
   int running_ = 0;
   std::shared_ptr<ClientCall> while_running_;
   std::optional<absl::Status> end_;  // No further message is taken.

@@ -27,11 +27,12 @@ class UnaryCall final : public ClientCall {
       return false;
     }
     // Calls of another role than the connection's last are not run in its time.
-    const Login* const login = CurrentLogin();
-    ShortPath path =
-        login != nullptr && login->owner.work_class == base::CurrentOwner().work_class
-            ? TryShortPath(context_, {kind_, message, deadline()}, login->caller.who, claim().host)
-            : NoShortPath{.may_retry = true};
+    const base::MonotonicTime now = context_.Now();
+    const Login* const login = CurrentLogin(now);
+    ShortPath path = login != nullptr && login->owner.work_class == base::CurrentOwner().work_class
+                         ? TryShortPath(context_, {kind_, message, deadline(now)},
+                                        login->caller.who, claim().host)
+                         : NoShortPath{.may_retry = true};
     if (const auto* const read = std::get_if<ShortRead>(&path)) {
       std::string response;
       response.reserve(ResponseWriter::Estimate(*read->rows) + 128);
@@ -61,14 +62,14 @@ class UnaryCall final : public ClientCall {
 
   base::RunningNow RunStatement(std::shared_ptr<ClientCall> /*self*/, std::string request,
                                 NoShortPath tried) {
-    const auto login = co_await LogIn();
+    const auto login = CurrentLogin(context_.Now()) != nullptr ? last_login() : co_await LogIn();
     if (!login.ok()) co_return Fail(login.status());
     if (base::ExchangeOwner((*login)->owner).work_class != (*login)->owner.work_class)
       co_await base::Yield();
     if (connection() != nullptr && home_.scheduler()->LagNanos() > kSpreadLagNanos)
       co_await base::SwitchTo(context_.shard(connection()->NextShard()));
     Statement statement(context_, kind_, std::move(request), *admission_, tried);
-    const absl::Status status = co_await statement.Run((*login)->caller, deadline());
+    const absl::Status status = co_await statement.Run((*login)->caller, deadline(context_.Now()));
     std::string response;
     if (status.ok()) {
       if (statement.EstimateResponse() > cql::ResultReceiver::kUnreservedBytesMax)
@@ -111,7 +112,7 @@ base::Task<absl::Status> StreamPages(StreamCall& call) {
   co_await base::Yield();
   Statement statement(context, RequestKind::kExecute, std::move(request), admission);
   while (true) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await statement.Run(login->caller, call.deadline()));
+    THOLOS_CO_RETURN_IF_ERROR(co_await statement.Run(login->caller, call.deadline(context.Now())));
     co_await base::YieldIfDue();
     std::string page;
     page.reserve(statement.EstimateResponse() + 128);
