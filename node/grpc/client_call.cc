@@ -93,8 +93,10 @@ base::Task<absl::StatusOr<std::shared_ptr<const Login>>> ClientCall::LogInAtHome
 bool ClientCall::Charge() {
   const auto size = static_cast<int64_t>(buffered_ + held_for_stranger_);
   const bool grows = size > arriving_.all;
-  if (context_.HoldArriving({size, connection_->is_stranger() ? size : 0}, traits_.is_shared,
-                            &arriving_) ||
+  // An application that starts opens many connections at once, with credentials that were valid before.
+  const bool is_unknown = connection_->is_stranger() &&
+                          context_.callers().OwnerOfLogin(key()) == base::WorkOwner::Logins();
+  if (context_.HoldArriving({size, is_unknown ? size : 0}, traits_.is_shared, &arriving_) ||
       !grows || claim().is_local_socket)
     return true;
   const absl::Status refusal = base::Overloaded("too many bytes of requests are arriving at once");

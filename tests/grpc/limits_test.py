@@ -1,6 +1,7 @@
 """The guards of the gRPC port, on a node with passwords: what a client may hold before and after its login, and for how long."""
 import base64
 import contextlib
+import os
 import socket
 import time
 import zlib
@@ -15,6 +16,7 @@ from harness.stubs import Stub
 
 KIB, MIB = 1 << 10, 1 << 20
 MEMORY_MIB, CLIENT_MEMORY_MIB = 512, 32
+SANITIZED = "ASAN_OPTIONS" in os.environ  # Sanitizers keep freed memory.
 LOCAL = "SELECT key FROM system.local"
 SMALL = message(api.ExecuteRequest(query=LOCAL))
 READ = api.ExecuteRequest(query="SELECT v FROM k.t WHERE k = 0")
@@ -248,7 +250,7 @@ def test_what_clients_leave_waiting_is_bounded_and_given_back(cluster):
             hoard(node, connections)
             peak = node.memory_mib("VmHWM")
         print(f"{name}: from {before:.0f} to {peak:.0f} MiB")
-        assert peak - before < 2 * CLIENT_MEMORY_MIB and peak < MEMORY_MIB, name
+        assert SANITIZED or (peak - before < 2 * CLIENT_MEMORY_MIB and peak < MEMORY_MIB), name
         assert_nothing_is_held(node)
     began = time.monotonic()
     node.stop()
@@ -263,7 +265,7 @@ def test_sessions_that_send_faster_than_the_node_works_are_only_slowed_down(shar
         with Stub(shared, metadata=RIGHT) as stub:
             return sum(len(response.answers) for response in stub.Session(iter([request] * 30)))
 
-    with ThreadPoolExecutor(40) as pool:
+    with ThreadPoolExecutor(40) as pool, logged_in(shared), logged_in(shared):  # Both shards know the credentials.
         assert set(pool.map(answers, range(40))) == {300}
 
 
