@@ -1,4 +1,4 @@
-// Writes at QUORUM until standard input ends; see run.
+// Writes at QUORUM until standard input ends; see ../moving_test.py.
 import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.DriverException;
