@@ -1,6 +1,7 @@
 // Ranges that move while coordinators still plan by what was before.
 #include "coordinator/plan_again.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -104,6 +105,21 @@ TEST(PlanAgainTest, AReadAsksWhoHasTheRangeNow) {
     EXPECT_EQ(Show(page), std::vector<std::string>{"p/c=v"});
   }
   EXPECT_GE(cluster.Metric(move.coordinator, kPlannedAgain), 2);
+}
+
+// Its own copy is slow, so it asks another replica, and must not go back to its own after that.
+TEST(PlanAgainTest, AReadEndsWhenAReplicaSaysThatItsTableWasDropped) {
+  TestCluster cluster;
+  ASSERT_TRUE(cluster.Write(0, PutRow("p", "c", 1, "v"), kAll).ok());
+  const ring::ClusterState::Ptr before = cluster.state();
+  std::vector<ring::NodeInfo> nodes;
+  for (const auto& [id, info] : before->nodes()) nodes.push_back(info);
+  cluster.Become(ring::ClusterState::Make(2, std::move(nodes), std::make_shared<data::Schema>()),
+                 {1, 2});
+  cluster.faults(0).read_delay = absl::Milliseconds(1500);
+  const auto page = cluster.Read(0, ReadAll("p"), kOne);
+  ASSERT_FALSE(page.ok());
+  EXPECT_THAT(page.status().ToString(), testing::HasSubstr("there is no table"));
 }
 
 TEST(PlanAgainTest, AReplicaThatIsBehindCatchesUpFirst) {

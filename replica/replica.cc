@@ -455,8 +455,13 @@ absl::Status Replica::CheckRange(const data::TableId& table, const data::TokenRa
   const auto schema = state.schema().FindTable(table);
   if (schema == nullptr) {
     THOLOS_RETURN_IF_ERROR(CheckGeneration(state, table));
-    return absl::NotFoundError(
-        base::StrCat("no table ", table.ToString(), " here, at epoch ", state.epoch()));
+    const std::string why =
+        base::StrCat("no table ", table.ToString(), " here, at epoch ", state.epoch());
+    // After a mere failure the coordinator would ask the next replica, which may not know of the DROP either.
+    if (use == Use::kRead && request.planned && request.epoch != 0 && request.epoch < state.epoch())
+      return base::MakeRequestError(
+          {.kind = base::RequestErrorKind::kNotReplica, .epoch = state.epoch()}, why);
+    return absl::NotFoundError(why);
   }
   // Planned by an older ring: where it was to go may no longer be all that keep, or will keep, the range.
   const bool outdated = request.planned && request.epoch != 0 &&
