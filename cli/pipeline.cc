@@ -20,7 +20,7 @@ Pipeline::Pipeline(const GlobalOptions& options, const std::string& target)
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetMaxSendMessageSize(-1);
   session_ = client::Session::Start(
-      v1::Tholos::NewStub(client::OpenChannel(target, arguments, LoginOf(options))), target,
+      channels_.Keep(client::OpenChannel(target, arguments, LoginOf(options))), target,
       [](bool, const absl::Status&) {});
   session_->SendAtOnce();
 }

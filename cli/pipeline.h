@@ -8,6 +8,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "cli/options.h"
+#include "client/channels.h"
 #include "client/session.h"
 
 namespace tholos::cli {
@@ -32,6 +33,7 @@ class Pipeline {
 
  private:
   const uint32_t timeout_ms_;
+  client::Channels channels_;  // It outlives the session, whose channel it destroys.
   std::shared_ptr<client::Session> session_;
   absl::Mutex mutex_;
   int open_ ABSL_GUARDED_BY(mutex_) = 0;

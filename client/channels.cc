@@ -27,7 +27,11 @@ std::shared_ptr<pb::Tholos::Stub> Channels::Open(const std::string& address) {
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5'000);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  std::unique_ptr<Stub> stub = pb::Tholos::NewStub(OpenChannel(address, arguments, login_));
+  return Keep(OpenChannel(address, arguments, login_));
+}
+
+std::shared_ptr<pb::Tholos::Stub> Channels::Keep(const std::shared_ptr<grpc::Channel>& channel) {
+  std::unique_ptr<Stub> stub = pb::Tholos::NewStub(channel);
   {
     std::lock_guard lock(yard_->mutex);
     ++yard_->out;

@@ -29,6 +29,8 @@ class Channels {
 
   // On a channel of its own. Does not connect yet.
   std::shared_ptr<tholos::v1::Tholos::Stub> Open(const std::string& address);
+  // The same for a channel with the caller's own arguments, to which nobody else has a reference.
+  std::shared_ptr<tholos::v1::Tholos::Stub> Keep(const std::shared_ptr<grpc::Channel>& channel);
   // An id or a name. It applies to the next calls of open channels too.
   void SetCluster(std::string cluster) { login_.pin->Set(std::move(cluster)); }
   const Login& login() const { return login_; }

@@ -41,7 +41,7 @@ class Session
   // ended.
   using Ended = absl::AnyInvocable<void(bool, const absl::Status&)>;
 
-  // `address` is what messages name the node by. Without a `shard`, the node chooses one.
+  // `stub` must come from Channels. `address` is what messages name the node by. Without a `shard`, the node chooses one.
   static std::shared_ptr<Session> Start(std::shared_ptr<tholos::v1::Tholos::Stub> stub,
                                         std::string address, Ended ended,
                                         std::optional<int> shard = std::nullopt);
