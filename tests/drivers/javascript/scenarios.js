@@ -369,14 +369,14 @@ const securedScenarios = {
 };
 
 const certificate = (name) => fs.readFileSync(`${process.env.THOLOS_CERTIFICATES}/${name}`);
-const encrypted = () => ({ ca: [certificate('ca.pem')], host: 'localhost', servername: 'localhost', rejectUnauthorized: true });
+const encrypted = () => ({ ca: [certificate('ca.pem')], host: hosts[0], servername: 'localhost', rejectUnauthorized: true });
 
 const certifiedScenarios = {
   // The driver offers its nodes the session that its options name.
   async sessions_are_resumed() {
     for (const version of ['TLSv1.2', 'TLSv1.3']) {
       const sslOptions = { ...encrypted(), cert: certificate('user.pem'), key: certificate('user.key'), minVersion: version, maxVersion: version };
-      const first = tls.connect(port, hosts[0], { ...sslOptions, host: hosts[0] });
+      const first = tls.connect(port, hosts[0], sslOptions);
       const [session] = await once(first, 'session');
       first.destroy();
       const authProvider = new cassandra.auth.PlainTextAuthProvider('tholos', 'secret');
