@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import numpy
+from harness import ROOT
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "tholos-vectors"
 PACKAGES = ["cassandra-driver", "hnswlib==0.8.0", "huggingface_hub", "numpy", "onnxruntime", "tokenizers<1"]
@@ -22,7 +23,7 @@ NOISE = 0.5
 
 
 def restart_with_packages() -> None:
-    """Runs this program again in a virtual environment that has PACKAGES, unless it already runs there."""
+    """Runs this program again in a virtual environment with PACKAGES and the harness, unless it already runs there."""
     environment = CACHE / "python"
     if Path(sys.prefix) == environment:
         return
@@ -30,7 +31,7 @@ def restart_with_packages() -> None:
     if not python.exists():
         subprocess.run([sys.executable, "-m", "venv", environment], check=True)
     subprocess.run([python, "-m", "pip", "install", "--quiet", *PACKAGES], check=True)
-    os.execv(python, [python, *sys.argv])
+    os.execve(python, [python, *sys.argv], os.environ | {"PYTHONPATH": str(ROOT / "tests")})
 
 
 def descriptions() -> list[str]:
