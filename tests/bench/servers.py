@@ -1,5 +1,6 @@
 """Servers of the native protocol that benchmarks compare, and the figures that `tholos bench` prints for them."""
 import contextlib
+import math
 import os
 import re
 import signal
@@ -32,9 +33,24 @@ def count(cell: str) -> int:
     return int(cell.replace(",", ""))
 
 
-def cpu_seconds(pid: int) -> float:
+def cpu_seconds(*pids: int) -> float:
     """Of all threads, including those that have ended. The argument of clock_gettime is Linux's clock of a process."""
-    return time.clock_gettime((~pid << 3) | 2)
+    return sum(time.clock_gettime((~pid << 3) | 2) for pid in pids)
+
+
+def cores_used(pids: list[int], seconds: float) -> float:
+    before = cpu_seconds(*pids)
+    time.sleep(seconds)
+    return (cpu_seconds(*pids) - before) / seconds
+
+
+def settle(pids: list[int], seconds: float, cores_max: float = 0.1, seconds_max: float = math.inf) -> None:
+    """Returns when the processes have used at most so many cores for `seconds`, so that compactions have ended."""
+    eventually(lambda: cores_used(pids, seconds) <= cores_max, seconds=seconds_max, every=0, required=False)
+
+
+def pids_of(cluster: Cluster) -> list[int]:
+    return [node.process.pid for node in cluster.nodes]
 
 
 def await_port(host: str, port: int) -> None:
@@ -63,10 +79,11 @@ class Server:
 
 
 @contextlib.contextmanager
-def three_nodes(programs: Path = BIN) -> Iterator[Cluster]:
-    """Each node has one shard, because they share the processors with the client. `programs` has their tholosd."""
-    with Cluster(shards=1) as cluster:
-        for node in [cluster.add() for _ in range(3)]:
+def tholos_cluster(nodes: int, programs: Path = BIN, tools: Path = BIN, **settings) -> Iterator[Cluster]:
+    """All nodes are seeds, and run the tholosd of `programs`. The cluster's tool is that of `tools`."""
+    with Cluster(**settings) as cluster:
+        cluster.programs = tools
+        for node in [cluster.add() for _ in range(nodes)]:
             node.program = programs / "tholosd"
             node.configure(seeds=",".join(cluster.addresses))
         cluster.start()
@@ -101,12 +118,12 @@ def cassandra(network: Network, address: str, directory: Path, *flags, jmx: bool
 
 
 @contextlib.contextmanager
-def cassandra_cluster(nodes: int, *flags) -> Iterator[tuple[list[Server], Path]]:
-    """Yields the nodes, which `nodetool` can reach, and the directory of their files."""
+def cassandra_cluster(nodes: int, *flags) -> Iterator[list[Server]]:
+    """The nodes start one after another, and `nodetool` can reach them."""
     with Network() as network, tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
         hosts = [network.new_address() for _ in range(nodes)]
         yield [stack.enter_context(cassandra(network, host, Path(directory, host), "--seeds", hosts[0], *flags, jmx=True))
-               for host in hosts], Path(directory)
+               for host in hosts]
 
 
 def nodetool(host: str, *words: str) -> str:
