@@ -39,7 +39,7 @@ std::string StreamPrefixOf(const std::string& key) {
   return key.substr(0, key.find('/', key.find('/') + 1) + 1);
 }
 
-struct References {
+struct ObjectReferences {
   std::set<std::string> ids;  // of the manifests
   std::set<std::string> keys;
   std::set<std::string> prefixes;  // of pending attempts
@@ -101,7 +101,7 @@ Task<absl::StatusOr<Retention>> ChooseExpired(Store& store, const PruneOptions& 
 
 // The reduced manifests are written before the whole ones go.
 Task<absl::Status> KeepLastTables(Store& store, const Retention& retention, bool plan_only,
-                                  References* references, Pruned* pruned) {
+                                  ObjectReferences* references, Pruned* pruned) {
   for (const auto& [id, tables] : retention.last_of) {
     THOLOS_CO_ASSIGN_OR_RETURN(BackupManifest backup, co_await ReadBackup(store, id));
     THOLOS_CO_ASSIGN_OR_RETURN(backup, ReducedTo(tables, std::move(backup)));
@@ -129,8 +129,8 @@ Task<absl::Status> RemoveAbandoned(Store& store, const PruneOptions& options) {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> AddPending(Store& store, const PruneOptions& options, References* references,
-                              int64_t* oldest_micros) {
+Task<absl::Status> AddPendingObjects(Store& store, const PruneOptions& options,
+                                     ObjectReferences* references, int64_t* oldest_micros) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto markers, co_await store.List(kPendingPrefix));
   for (const StoredObject& marker : markers) {
     const auto attempt = ParsePendingKey(marker.key);
@@ -149,7 +149,7 @@ Task<absl::Status> AddPending(Store& store, const PruneOptions& options, Referen
 
 // A manifest that cannot be read is an error, unless it is only a chance to reuse less.
 Task<absl::Status> AddManifests(Store& store, std::vector<std::string> ignored, bool must_know_all,
-                                References* references) {
+                                ObjectReferences* references) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
   for (const std::string& id : ids) {
     if (absl::c_linear_search(ignored, id)) continue;
@@ -169,14 +169,15 @@ Task<absl::Status> AddManifests(Store& store, std::vector<std::string> ignored, 
 
 // A backup may have relied on a manifest that was there after the markers were read.
 Task<absl::Status> AddAll(Store& store, const PruneOptions& options,
-                          std::vector<std::string> ignored, References* references,
+                          std::vector<std::string> ignored, ObjectReferences* references,
                           int64_t* pending_micros) {
   constexpr int kTriesMax = 8;
   // A backup that ends from here on is among the ids, or has left its marker here. Its manifest may come and go unseen.
-  THOLOS_CO_RETURN_IF_ERROR(co_await AddPending(store, options, references, pending_micros));
+  THOLOS_CO_RETURN_IF_ERROR(co_await AddPendingObjects(store, options, references, pending_micros));
   for (int i = 0; i < kTriesMax; ++i) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
-    THOLOS_CO_RETURN_IF_ERROR(co_await AddPending(store, options, references, pending_micros));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await AddPendingObjects(store, options, references, pending_micros));
     THOLOS_CO_RETURN_IF_ERROR(
         co_await AddManifests(store, ignored, /*must_know_all=*/true, references));
     if (options.plan_only ||
@@ -201,7 +202,8 @@ int64_t MicrosOfId(const std::string& id) {
 }
 
 // Nothing tells whose they are, or what is in them. Their logs stay too, unless a later backup covers the whole span that is kept.
-void KeepBackupsWithoutKey(const PruneOptions& options, References* references, Pruned* pruned) {
+void KeepBackupsWithoutKey(const PruneOptions& options, ObjectReferences* references,
+                           Pruned* pruned) {
   int64_t covered_from = 0;
   for (const auto& [stream, micros] : references->logs_from)
     if (micros < options.before_micros) covered_from = std::max(covered_from, micros);
@@ -227,7 +229,8 @@ Task<absl::Status> RemoveObject(Store& store, StoredObject object, const PruneOp
 
 // A day of logs stays in any case, for a backup that is about to begin and for clocks that are wrong.
 Task<absl::Status> PruneLogs(Store& store, const PruneOptions& options,
-                             const References& references, int64_t pending_micros, Pruned* pruned) {
+                             const ObjectReferences& references, int64_t pending_micros,
+                             Pruned* pruned) {
   constexpr int64_t kMarginMicros = int64_t{600} * 1'000'000;
   THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List("log/"));
   std::map<std::string, std::vector<StoredObject>> old;  // by stream
@@ -275,7 +278,7 @@ Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
   Pruned pruned;
   THOLOS_CO_ASSIGN_OR_RETURN(const Retention retention, co_await ChooseExpired(store, options));
   pruned.ids = {retention.removed.begin(), retention.removed.end()};
-  References references{.outdated = retention.outdated};
+  ObjectReferences references{.outdated = retention.outdated};
   THOLOS_CO_RETURN_IF_ERROR(
       co_await KeepLastTables(store, retention, options.plan_only, &references, &pruned));
   for (const std::string& id : pruned.ids)
@@ -309,7 +312,7 @@ Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
 // The keys that other markers list do not count: their writers may not have checked them yet.
 Task<absl::StatusOr<std::set<std::string>>> SafeToReuse(Store& store, std::set<std::string> keys) {
   if (keys.empty()) co_return keys;
-  References references;
+  ObjectReferences references;
   THOLOS_CO_ASSIGN_OR_RETURN(const auto markers, co_await store.List(kPendingPrefix));
   for (const StoredObject& marker : markers)
     if (const auto attempt = ParsePendingKey(marker.key))

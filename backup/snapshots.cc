@@ -19,8 +19,8 @@ namespace {
 
 constexpr absl::Duration kJanitorInterval = absl::Seconds(5);
 
-std::string SnapshotPath(const Context& context, std::string_view table_directory, bool dropped,
-                         std::string_view name) {
+std::string PathOfSnapshot(const Context& context, std::string_view table_directory, bool dropped,
+                           std::string_view name) {
   return base::StrCat(storage::TablesDirectory(context.directory), "/",
                       dropped ? storage::KeptSnapshotsName(table_directory)
                               : base::StrCat(table_directory, "/snapshots"),
@@ -40,7 +40,7 @@ absl::StatusOr<std::string> MetadataWithOnly(const data::TableSchema& table,
   return metadata.Encode();
 }
 
-bool IsCopyOf(const SnapshotNote& note, const std::vector<std::string>& names) {
+bool IsCopyOfAny(const SnapshotNote& note, const std::vector<std::string>& names) {
   const auto metadata = cluster::Metadata::Decode(note.metadata);
   return metadata.ok() &&
          std::ranges::any_of(metadata->schema->tables(), [&names](const auto& table) {
@@ -172,7 +172,7 @@ Task<absl::StatusOr<LocalSnapshot>> Snapshots::Read(std::string table_directory,
                                                     std::string name) {
   LocalSnapshot snapshot{.name = name,
                          .table_directory = table_directory,
-                         .path = SnapshotPath(context_, table_directory, dropped, name),
+                         .path = PathOfSnapshot(context_, table_directory, dropped, name),
                          .dropped = dropped};
   THOLOS_CO_ASSIGN_OR_RETURN(snapshot.manifest,
                              co_await storage::ReadManifest(context_.fs, snapshot.path));
@@ -211,7 +211,7 @@ Task<absl::StatusOr<std::vector<LocalSnapshot>>> Snapshots::List(
     const bool dropped = storage::IsKeptSnapshotsName(table.name);
     if (!dropped && !storage::ParseTableDirectoryName(table.name).has_value()) continue;
     const std::string directory = table.name.substr(dropped ? kept_prefix_bytes : 0);
-    std::string parent = SnapshotPath(context_, directory, dropped, "");
+    std::string parent = PathOfSnapshot(context_, directory, dropped, "");
     parent.pop_back();
     THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await EntriesOf(context_.fs, parent));
     // An empty directory that stays does no harm.
@@ -300,7 +300,7 @@ Task<absl::StatusOr<std::vector<Copy>>> Snapshots::FindCopies(std::vector<std::s
   std::vector<Copy> copies;
   if (name.empty()) {
     THOLOS_CO_ASSIGN_OR_RETURN(copies, co_await EmptyCopies());
-    std::erase_if(copies, [&names](const Copy& copy) { return !IsCopyOf(copy.note, names); });
+    std::erase_if(copies, [&names](const Copy& copy) { return !IsCopyOfAny(copy.note, names); });
   }
   std::vector<LocalSnapshot> unreadable;
   THOLOS_CO_ASSIGN_OR_RETURN(const auto snapshots, co_await List(&unreadable));
@@ -320,7 +320,7 @@ Task<absl::StatusOr<std::vector<Copy>>> Snapshots::FindCopies(std::vector<std::s
   }
   for (const LocalSnapshot& snapshot : snapshots) {
     const bool wanted = name.empty() ? snapshot.note.automatic : snapshot.name == name;
-    if (!wanted || !IsCopyOf(snapshot.note, names)) continue;
+    if (!wanted || !IsCopyOfAny(snapshot.note, names)) continue;
     Touch(snapshot.name);
     auto copy = co_await Describe(snapshot);
     if (MayPass(copy.status())) co_return copy.status();
@@ -439,10 +439,10 @@ Task<absl::StatusOr<std::unique_ptr<base::File>>> OpenLocal(const Context& conte
   if (!safe || parts.size() != 4 || parts[0] != "snapshot")
     co_return absl::InvalidArgumentError("this is no file of a snapshot or of a bulk load");
   auto file = co_await context.fs.Open(
-      SnapshotPath(context, parts[1], false, parts[2]) + "/" + parts[3], base::OpenMode::kRead);
+      PathOfSnapshot(context, parts[1], false, parts[2]) + "/" + parts[3], base::OpenMode::kRead);
   if (!absl::IsNotFound(file.status())) co_return file;
   co_return co_await context.fs.Open(
-      SnapshotPath(context, parts[1], true, parts[2]) + "/" + parts[3], base::OpenMode::kRead);
+      PathOfSnapshot(context, parts[1], true, parts[2]) + "/" + parts[3], base::OpenMode::kRead);
 }
 
 }  // namespace tholos::backup

@@ -16,7 +16,7 @@ constexpr size_t kWorksMax = 4096;
 constexpr absl::Duration kReplyWait = absl::Seconds(1);
 constexpr absl::Duration kUnaskedMax = absl::Seconds(30);
 
-absl::StatusOr<std::string> Empty(const absl::Status& status) {
+absl::StatusOr<std::string> EmptyResponse(const absl::Status& status) {
   if (!status.ok()) return status;
   return std::string();
 }
@@ -108,7 +108,7 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     case Step::kAwaitCut:
     case Step::kResumeCommits: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto pause, DecodeRecord<PauseStep>(body, kWhat));
-      co_return Empty(co_await pauses_.Run(step, std::move(pause)));
+      co_return EmptyResponse(co_await pauses_.Run(step, std::move(pause)));
     }
     case Step::kFinishTransactions: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
@@ -120,7 +120,7 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     }
     case Step::kRemoveSnapshot: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto find, DecodeRecord<FindStep>(body, kWhat));
-      co_return Empty(co_await RemoveSnapshots(std::move(find)));
+      co_return EmptyResponse(co_await RemoveSnapshots(std::move(find)));
     }
     case Step::kFind: {
       THOLOS_CO_ASSIGN_OR_RETURN(const auto find, DecodeRecord<FindStep>(body, kWhat));
@@ -128,7 +128,7 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     }
     case Step::kUpload: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto upload, DecodeRecord<UploadStep>(body, kWhat));
-      co_return Empty(co_await Upload(std::move(upload), work));
+      co_return EmptyResponse(co_await Upload(std::move(upload), work));
     }
     case Step::kCut: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto cut, DecodeRecord<CutStep>(body, kWhat));
@@ -136,13 +136,13 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     }
     case Step::kTake: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto take, DecodeRecord<TakeStep>(body, kWhat));
-      co_return Empty(co_await pieces_.Take(std::move(take), work.stop));
+      co_return EmptyResponse(co_await pieces_.Take(std::move(take), work.stop));
     }
     case Step::kForget:
-      co_return Empty(co_await pieces_.Forget(std::move(body)));
+      co_return EmptyResponse(co_await pieces_.Forget(std::move(body)));
     case Step::kShipLog: {
       const auto stream = base::Uuid::FromBytes(body);
-      co_return Empty(co_await (stream.ok() ? shipper_.ShipTo(*stream) : shipper_.Ship()));
+      co_return EmptyResponse(co_await (stream.ok() ? shipper_.ShipTo(*stream) : shipper_.Ship()));
     }
     case Step::kWindow:
       co_return context_.window_error;

@@ -17,7 +17,7 @@
 namespace tholos::node {
 namespace {
 
-base::Task<cql::LocalTableSize> SizeOf(storage::Engine* engine, data::TableId table) {
+base::Task<cql::LocalTableSize> SizeOfTable(storage::Engine* engine, data::TableId table) {
   const auto stats = co_await engine->Stats(table);
   if (!stats.ok()) co_return cql::LocalTableSize();
   co_return cql::LocalTableSize{stats->partitions, stats->raw_data_bytes, stats->memtable_bytes};
@@ -300,7 +300,7 @@ void NodeImpl::BuildQueries() {
        .trace_probability = &trace_probability_,
        .enforce_permissions = options_.access == cluster::Access::kPermissions,
        .audit = options_.audit,
-       .table_size = std::bind_front(SizeOf, engine_.get()),
+       .table_size = std::bind_front(SizeOfTable, engine_.get()),
        .node_views = MakeSystemViews({deps_.executor, deps_.metrics, state_, *engine_,
                                       backup_ == nullptr ? nullptr : &backup_->snapshots()}),
        .cluster_views = monitor_->views(),

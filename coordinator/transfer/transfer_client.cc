@@ -15,7 +15,7 @@ namespace {
 constexpr absl::Duration kTransferTime = absl::Seconds(2);  // for one peer
 constexpr size_t kPeersTriedMax = 3;
 
-std::string BeginTransfer(TransferKind kind) { return {static_cast<char>(kind)}; }
+std::string TransferHeader(TransferKind kind) { return {static_cast<char>(kind)}; }
 
 }  // namespace
 
@@ -60,7 +60,7 @@ base::Task<absl::StatusOr<std::string>> TransferClient::Send(std::string body,
 base::Task<absl::StatusOr<bool>> TransferClient::SendHint(ring::NodeId target,
                                                           replica::WritePtr write,
                                                           int64_t created_micros) const {
-  std::string body = BeginTransfer(TransferKind::kHint);
+  std::string body = TransferHeader(TransferKind::kHint);
   base::PutUuid(&body, target);
   base::PutFixed64(&body, static_cast<uint64_t>(created_micros));
   body += write->body;
@@ -70,12 +70,12 @@ base::Task<absl::StatusOr<bool>> TransferClient::SendHint(ring::NodeId target,
 
 base::Task<absl::Status> TransferClient::SendBatch(std::string encoded) const {
   const data::Token token = GuardToken(encoded);
-  co_return (co_await Send(BeginTransfer(TransferKind::kBatch) + encoded, token)).status();
+  co_return (co_await Send(TransferHeader(TransferKind::kBatch) + encoded, token)).status();
 }
 
 base::Task<absl::Status> TransferClient::SendRepairNeeds(std::vector<RepairNeed> needs) const {
   if (needs.empty()) co_return absl::OkStatus();
-  std::string body = BeginTransfer(TransferKind::kRepairNeeds);
+  std::string body = TransferHeader(TransferKind::kRepairNeeds);
   for (const RepairNeed& need : needs) {
     base::PutUuid(&body, need.node);
     base::PutUuid(&body, need.table);
@@ -89,7 +89,7 @@ base::Task<absl::Status> TransferClient::SendRepairNeeds(std::vector<RepairNeed>
 base::Task<bool> TransferClient::IsDone(base::Endpoint leaving) const {
   const auto answer = co_await deps_.transport.Call({.to = std::move(leaving),
                                                      .verb = rpc::kTransferVerb,
-                                                     .body = BeginTransfer(TransferKind::kIsDone)},
+                                                     .body = TransferHeader(TransferKind::kIsDone)},
                                                     deps_.clock.Now() + 2 * kTransferTime);
   co_return answer.ok() && *answer == "\1";
 }

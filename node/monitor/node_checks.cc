@@ -148,7 +148,7 @@ void CheckCertificateExpiry(Examination& exam) {
   }
 }
 
-base::Task<void> CheckAccess(Examination* exam) {
+base::Task<void> CheckAccessControl(Examination* exam) {
   std::vector<std::string> settings = exam->host.open;
   if (!settings.empty()) {
     const std::string& file = exam->host.config_file;
@@ -209,7 +209,7 @@ base::Task<void> CheckNode(Examination* exam) {
   CheckLogShipping(*exam);
   CheckSideDisks(*exam);
   co_await CheckDiskSpace(exam);
-  co_await CheckAccess(exam);
+  co_await CheckAccessControl(exam);
 }
 
 }  // namespace tholos::node::monitor

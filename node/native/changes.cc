@@ -74,7 +74,7 @@ Named<data::TableSchema> TablesOf(const data::Schema& schema) {
   return tables;
 }
 
-Named<data::TableSchema> ViewsOf(const data::Schema& schema) {
+Named<data::TableSchema> ViewsByName(const data::Schema& schema) {
   Named<data::TableSchema> views;
   for (const auto& [id, view] : schema.views())
     views[{view->shown->keyspace, view->shown->name}] = view->shown;
@@ -128,10 +128,10 @@ void AddSchema(const data::Schema& before, const data::Schema& after, std::vecto
   const auto old_tables = TablesOf(before);
   const auto new_tables = TablesOf(after);
   AddNew("TYPE", old_types, new_types, out);
-  AddGone("TABLE", ViewsOf(before), ViewsOf(after), out);
+  AddGone("TABLE", ViewsByName(before), ViewsByName(after), out);
   AddNew("TABLE", old_tables, new_tables, out);
   AddGone("TABLE", old_tables, new_tables, out);
-  AddNew("TABLE", ViewsOf(before), ViewsOf(after), out);
+  AddNew("TABLE", ViewsByName(before), ViewsByName(after), out);
   AddGone("TYPE", old_types, new_types, out);
   for (const data::KeyspaceSchema* keyspace : before.keyspaces()) {
     if (after.FindKeyspace(keyspace->name) == nullptr) {

@@ -60,9 +60,9 @@ std::string TableOfDirectory(std::string_view name) {
   return std::string(name.substr(name.rfind('-') + 1));
 }
 
-class Walk {
+class LeftoverWalk {
  public:
-  Walk(const PurgeContext& context, const PurgeScope& scope)
+  LeftoverWalk(const PurgeContext& context, const PurgeScope& scope)
       : context_(context), scope_(scope), root_(context.options.data_directory + "/") {
     for (const auto& table : scope.tables) AddRewritten(*table, table->QualifiedName());
     for (const auto& table : scope.paxos_tables)
@@ -266,7 +266,7 @@ class Walk {
 
 Task<absl::StatusOr<std::vector<std::string>>> FindLeftovers(const PurgeContext& context,
                                                              const PurgeScope& scope) {
-  Walk walk(context, scope);
+  LeftoverWalk walk(context, scope);
   co_return co_await walk.Run();
 }
 
