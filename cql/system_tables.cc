@@ -36,9 +36,9 @@ void AddViewBuildRows(const ring::ClusterState& state, RowCollector* out) {
   }
 }
 
-base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
-    const data::TableSchema& table, Request& request, std::optional<data::DecoratedKey> key) {
-  RowCollector rows(table);
+base::Task<absl::Status> AddSystemRows(Request& request, std::optional<data::DecoratedKey> key,
+                                       RowCollector& rows) {
+  const data::TableSchema& table = rows.table();
   if (IsEstimateTable(table)) {
     co_await AddEstimateRows(request, std::move(key), &rows);
   } else if (IsIndexTable(table)) {
@@ -57,10 +57,10 @@ base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
     if (request.services->node_views)
       THOLOS_CO_RETURN_IF_ERROR(co_await request.services->node_views(&rows));
   } else if (IsSystemKeyspace(table.keyspace)) {
-    const data::Schema& schema = request.state->schema();
-    AddSchemaRows(schema, SystemTables(schema), &rows);
+    co_await AddSchemaRows(request.state->schema_ptr(), SystemTables(request.state->schema()),
+                           &rows);
   }
-  co_return rows.Take();
+  co_return absl::OkStatus();
 }
 
 }  // namespace
@@ -151,13 +151,13 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> ReadSystemTable(const data::Ta
                                                                   Request& request,
                                                                   data::ReadCommand command) {
   if (IsTraceTable(table)) co_return co_await ReadTraces(table.name, &request, std::move(command));
-  THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> rows,
-                             co_await RowsOf(table, request, command.key));
-  auto source = data::VectorSource(std::move(rows), data::Selection::Of(command));
+  RowCollector rows(table, command);
+  THOLOS_CO_RETURN_IF_ERROR(co_await AddSystemRows(request, command.key, rows));
+  auto source = data::VectorSource(rows.Take(), data::Selection::Of(command));
   THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult result,
-                             co_await data::Collect(std::move(source), std::move(command)));
+                             co_await data::Collect(std::move(source), command));
   coordinator::ReadPage page;
-  if (result.more) page.next = data::LastPosition(result);
+  if (result.more || rows.is_cut()) page.next = data::LastPosition(result);
   page.needed = result.needed;
   page.partitions = std::move(result.partitions);
   co_return page;

@@ -1,6 +1,7 @@
 // How the read-only tables of system_tables.h are declared and filled.
 #pragma once
 
+#include <functional>
 #include <initializer_list>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 #include "cql/plan.h"
 #include "data/partition.h"
 #include "data/schema/schema.h"
+#include "data/source.h"
 
 namespace tholos::cql {
 
@@ -43,14 +45,26 @@ SystemTablePtr MakeSystemTable(std::string_view keyspace, std::string_view name,
                                SystemKeys keys, std::initializer_list<SystemColumn> columns,
                                std::string_view comment = "");
 
-// Rows of one table, in the order of a real one.
+// The rows of one table that a read selects, in the order of a real table.
 class RowCollector {
  public:
   // By column; what is not there is null.
   using Fields = std::map<std::string_view, std::string>;
-  explicit RowCollector(const data::TableSchema& table) : table_(table) {}
+  // The rows whose key begins with a keyspace and a name.
+  struct Group {
+    std::string_view keyspace;
+    std::string_view name;
+    std::function<void()> add;
+  };
+  // Both arguments outlive it.
+  RowCollector(const data::TableSchema& table, const data::ReadCommand& command)
+      : table_(table), command_(command), selection_(data::Selection::Of(command)) {}
 
   void Add(const Fields& fields);
+  // Adds only the groups that the read needs, so that a page costs no more than its rows. No other rows may be added.
+  base::Task<void> AddGroups(std::vector<Group> groups);
+  // AddGroups has stopped at the read's limits: more rows may follow the last one.
+  bool is_cut() const { return is_cut_; }
   std::vector<data::Partition> Take();
   const data::TableSchema& table() const { return table_; }
 
@@ -60,7 +74,14 @@ class RowCollector {
   static std::string TextMap(const std::map<std::string, std::string>& entries);
 
  private:
+  bool IsFull() const;
+
   const data::TableSchema& table_;
+  const data::ReadCommand& command_;
+  const data::Selection selection_;
+  uint64_t row_count_ = 0;
+  uint64_t bytes_ = 0;  // Of the rows' keys and values.
+  bool is_cut_ = false;
   std::map<data::DecoratedKey, std::map<std::string, data::Row>> rows_;
 };
 
@@ -83,7 +104,7 @@ void AddViewRows(const Request& request, RowCollector* out);
 // The tables of the schema: system_schema.*, and system_virtual_schema.*. `system_tables` are
 // described like all others.
 std::vector<SystemTablePtr> SchemaTables();
-void AddSchemaRows(const data::Schema& schema, const std::vector<SystemTablePtr>& system_tables,
-                   RowCollector* out);
+base::Task<void> AddSchemaRows(data::Schema::Ptr schema, std::vector<SystemTablePtr> system_tables,
+                               RowCollector* out);
 
 }  // namespace tholos::cql

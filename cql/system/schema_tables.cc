@@ -96,6 +96,8 @@ RowCollector::Fields FieldsOfTable(const data::TableSchema& table) {
   return fields;
 }
 
+void AddTable(const data::TableSchema& table, RowCollector* out) { out->Add(FieldsOfTable(table)); }
+
 RowCollector::Fields FieldsOfView(const data::View& view) {
   RowCollector::Fields fields = FieldsOfTable(*view.shown);
   fields.erase("table_name");
@@ -334,37 +336,52 @@ void AddVirtualRows(const std::vector<SystemTablePtr>& system_tables, RowCollect
   }
 }
 
+// Each table and view has a group of rows. The groups refer to the arguments.
+std::vector<RowCollector::Group> GroupsOfTables(const data::Schema& schema,
+                                                const std::vector<SystemTablePtr>& system_tables,
+                                                RowCollector* out) {
+  using AddOfTable = void (*)(const data::TableSchema&, RowCollector*);
+  const std::string& name = out->table().name;
+  std::vector<RowCollector::Group> groups;
+  const auto add_group = [&](const data::TableSchema& table, AddOfTable add) {
+    groups.push_back({table.keyspace, table.name, [&table, add, out] { add(table, out); }});
+  };
+  for (const auto& [id, view] : schema.views()) {
+    if (name == "columns") add_group(*view->shown, AddColumns);
+    if (name != "views") continue;
+    groups.push_back(
+        {view->shown->keyspace, view->shown->name, [view, out] { out->Add(FieldsOfView(*view)); }});
+  }
+  const AddOfTable add = name == "tables"            ? AddTable
+                         : name == "columns"         ? AddColumns
+                         : name == "indexes"         ? AddIndexes
+                         : name == "dropped_columns" ? AddDroppedColumns
+                                                     : nullptr;
+  if (add == nullptr) return groups;
+  for (const SystemTablePtr& table : schema.tables()) {
+    if (!coordinator::IsHiddenTable(table->name)) add_group(*table, add);
+  }
+  for (const SystemTablePtr& table : system_tables) {
+    if (!IsVirtualKeyspace(table->keyspace)) add_group(*table, add);
+  }
+  return groups;
+}
+
 }  // namespace
 
-void AddSchemaRows(const data::Schema& schema, const std::vector<SystemTablePtr>& system_tables,
-                   RowCollector* out) {
-  if (out->table().keyspace == kVirtualKeyspace) return AddVirtualRows(system_tables, out);
+base::Task<void> AddSchemaRows(data::Schema::Ptr schema, std::vector<SystemTablePtr> system_tables,
+                               RowCollector* out) {
   const std::string& name = out->table().name;
-  if (name == "keyspaces") return AddKeyspaces(schema, system_tables, out);
-  if (name == "types") {
-    for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
-      for (const auto& type : schema.types(keyspace->name)) AddType(*type, out);
+  if (out->table().keyspace == kVirtualKeyspace) {
+    AddVirtualRows(system_tables, out);
+  } else if (name == "keyspaces") {
+    AddKeyspaces(*schema, system_tables, out);
+  } else if (name == "types") {
+    for (const data::KeyspaceSchema* keyspace : schema->keyspaces()) {
+      for (const auto& type : schema->types(keyspace->name)) AddType(*type, out);
     }
-    return;
-  }
-  for (const auto& [id, view] : schema.views()) {
-    if (name == "views") out->Add(FieldsOfView(*view));
-    if (name == "columns") AddColumns(*view->shown, out);
-  }
-  if (name != "tables" && name != "columns" && name != "dropped_columns" && name != "indexes") {
-    return;
-  }
-  std::vector<SystemTablePtr> tables = schema.tables();
-  std::erase_if(
-      tables, [](const SystemTablePtr& table) { return coordinator::IsHiddenTable(table->name); });
-  for (const SystemTablePtr& table : system_tables) {
-    if (!IsVirtualKeyspace(table->keyspace)) tables.push_back(table);
-  }
-  for (const SystemTablePtr& table : tables) {
-    if (name == "tables") out->Add(FieldsOfTable(*table));
-    if (name == "columns") AddColumns(*table, out);
-    if (name == "indexes") AddIndexes(*table, out);
-    if (name == "dropped_columns") AddDroppedColumns(*table, out);
+  } else {
+    co_await out->AddGroups(GroupsOfTables(*schema, system_tables, out));
   }
 }
 
