@@ -310,6 +310,7 @@ void GrpcSocket::OnTick() {
   ++silent_ticks_;
   session_.RenewAllowance();
   if (wire_.empty()) std::string().swap(wire_);
+  if (tls_ != nullptr) tls_->ReleaseBuffers();
   if (!ending_ && !refusing_) return owner_.OnTick();
   if (++ending_ticks_ > kTicksToLinger) Close(absl::UnavailableError("the connection has ended"));
 }

@@ -34,6 +34,13 @@ void FrameStream::Keep() {
   input_ = buffer_;
 }
 
+void FrameStream::ReleaseBuffers() {
+  if (!input_.empty() || !payload_.empty() || !buffer_.empty()) return;
+  buffer_.shrink_to_fit();
+  input_ = buffer_;
+  std::string().swap(scratch_);
+}
+
 // Keeps what was not consumed.
 FrameStream::Result FrameStream::NeedMore() {
   kept_payload_.reset();

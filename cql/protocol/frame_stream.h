@@ -44,6 +44,8 @@ class FrameStream {
   Result Next();
   // Copies what is left of those bytes, so that Next() can go on later.
   void Keep();
+  // Frees the buffers if no input is left. It ends the life of the last frame's body.
+  void ReleaseBuffers();
 
   // After STARTUP. All later frames must be of `version`; their bodies may be compressed.
   void SetVersion(uint8_t version) { version_ = version; }

@@ -385,13 +385,10 @@ void Connection::Flush() {
     blocked_since_ = server_.deps().clock.Now();
   }
   if (wire_sent_ == wire_.size()) {
-    // A burst's memory is not kept.
-    if (wire_.capacity() > (256u << 10)) {
-      std::string().swap(wire_);
-    } else {
-      wire_.clear();
-    }
+    wire_.clear();
     wire_sent_ = 0;
+    // A burst's memory is not kept.
+    if (std::max(wire_.capacity(), frames_.capacity()) > (256u << 10)) ReleaseOutputBuffers();
     if (!frames_.empty()) ScheduleFlush();
     if (draining_ && in_flight_ == 0 && !lingers_ && frames_.empty())
       return gentle_ ? EndOutput() : Close();
@@ -403,6 +400,12 @@ void Connection::Flush() {
   if (OutputIsFull()) return;
   BeginWaiting();
   if (readable_ && !ReadingPaused()) server_.ScheduleRead(id_);
+}
+
+void Connection::ReleaseOutputBuffers() {
+  if (frames_.empty()) frames_.shrink_to_fit();
+  if (wire_.empty()) wire_.shrink_to_fit();
+  if (tls_ != nullptr) tls_->ReleaseBuffers();
 }
 
 void Connection::Drain() {
@@ -421,6 +424,9 @@ void Connection::CheckTimeouts(base::MonotonicTime now) {
   if (closed()) return;
   if (output_ended_.has_value() && now > *output_ended_ + kHalfClosedTime) return Close();
   if (lingers_ && now > last_read_ + kLingerTime) Drain();
+  // A busy connection allocates them again, once between two checks.
+  ReleaseOutputBuffers();
+  stream_.ReleaseBuffers();
   const ServerOptions& options = server_.options();
   const absl::Duration timeout =
       share_.crowds() ? std::min(options.stall_timeout, options.crowded_stall_timeout)

@@ -62,7 +62,7 @@ class Connection final : public base::FdHandler {
   // while requests arrive is reset, which can destroy answers on their way.
   void DrainGently();
   bool has_requests() const { return in_flight_ > 0; }
-  // Closes if a time limit has passed.
+  // Closes if a time limit has passed, and frees the buffers that are empty.
   void CheckTimeouts(base::MonotonicTime now);
   // The shard has room again, after ShardServer::WaitForRoom.
   void OnRoom();
@@ -197,6 +197,7 @@ class Connection final : public base::FdHandler {
   void SayGoodbye();
   void EndOutput();
   void ScheduleFlush();
+  void ReleaseOutputBuffers();
   bool OutputIsFull() const { return output_bytes() > server_options_.output_bytes_max; }
   int64_t output_bytes() const {
     return static_cast<int64_t>(frames_.size() + wire_.size() - wire_sent_);

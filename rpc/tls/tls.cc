@@ -306,4 +306,16 @@ void TlsSession::TakeOutput(std::string* out) {
   out->resize(start + static_cast<size_t>(std::max(n, 0)));
 }
 
+void TlsSession::ReleaseBuffers() {
+  if (!established()) return;
+  const auto renew = [this](BIO*& bio, void (*set)(SSL*, BIO*)) {
+    if (BIO_ctrl_pending(bio) > 0 || BIO_number_written(bio) == 0) return;
+    bio = BIO_new(BIO_s_mem());
+    THOLOS_CHECK(bio != nullptr) << OpenSslError();
+    set(ssl_, bio);
+  };
+  renew(in_, SSL_set0_rbio);
+  renew(out_, SSL_set0_wbio);
+}
+
 }  // namespace tholos::rpc

@@ -114,6 +114,8 @@ class TlsSession {
   void End();
   // Appends what is to be sent.
   void TakeOutput(std::string* out);
+  // Frees the buffers that are empty, which otherwise keep their largest size.
+  void ReleaseBuffers();
 
  private:
   static int OnVerified(int ok, x509_store_ctx_st* chain);
