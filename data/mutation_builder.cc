@@ -148,8 +148,14 @@ bool MutationBuilder::IsAscending(const Update& update) {
   });
 }
 
-Partition& MutationBuilder::HeadOf(Update& update) {
-  if (update.head == nullptr) update.head = std::make_unique<Partition>(update.mutation.key);
+// NOLINTNEXTLINE(performance-unnecessary-value-param): BalancedMerge demands this signature.
+void MutationBuilder::MergeRangesInto(RangeTombstones* into, RangeTombstones from) {
+  *into = MergeRanges(*into, from);
+}
+
+MutationBuilder::Head& MutationBuilder::HeadOf(Update& update) {
+  if (update.head == nullptr)
+    update.head = std::make_unique<Head>(Partition{.key = update.mutation.key});
   return *update.head;
 }
 
@@ -175,7 +181,7 @@ void MutationBuilder::AddStaticRow(const Target& target, const RowParts& row) {
   if (row.IsEmpty()) return;
   Update& update = UpdateOf(target, 0);
   update.mutation.newest = std::max(update.mutation.newest, EstimateOf(row).newest);
-  std::optional<Row>& static_row = HeadOf(update).static_row;
+  std::optional<Row>& static_row = HeadOf(update).partition.static_row;
   Row added;
   CopyRow(row, &added);
   if (static_row.has_value()) {
@@ -192,14 +198,15 @@ void MutationBuilder::AddDeletions(const Target& target, const Deletion& deletio
   Timestamp& newest = update.mutation.newest;
   newest = std::max(newest, deletion.timestamp);
   for (const RangeTombstone& range : ranges) newest = std::max(newest, range.deletion.timestamp);
-  Partition& head = HeadOf(update);
-  head.deletion = Reconcile(head.deletion, deletion);
-  if (!ranges.empty()) head.range_tombstones = MergeRanges(head.range_tombstones, ranges);
+  Head& head = HeadOf(update);
+  head.partition.deletion = Reconcile(head.partition.deletion, deletion);
+  if (!ranges.empty()) head.ranges.Add(ranges);
 }
 
 std::string MutationBuilder::Rebuilt(Update& update) {
   const std::string_view added = update.mutation.bytes;
-  Partition& head = HeadOf(update);
+  Partition& head = HeadOf(update).partition;
+  std::move(update.head->ranges).MoveInto(&head.range_tombstones);
   ApplyDeletions(&head);
   constexpr size_t kUsualHeadBytes = 64;
   std::string bytes;

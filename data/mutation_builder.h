@@ -14,6 +14,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
+#include "data/balanced_merge.h"
 #include "data/encoded_mutation.h"
 #include "data/range_tombstones.h"
 #include "data/row_parts.h"
@@ -46,18 +47,23 @@ class MutationBuilder {
   void Clear();
 
  private:
+  static void MergeRangesInto(RangeTombstones* into, RangeTombstones from);
+  struct Head {
+    Partition partition;  // It gets the range tombstones at the end.
+    BalancedMerge<RangeTombstones, MergeRangesInto> ranges = {};
+  };
   struct Update {
     EncodedMutation mutation;
     size_t rows_at = 0;                 // in its bytes, behind a row count of one byte
     std::vector<size_t> later_rows_at;  // of all but the first
-    std::unique_ptr<Partition> head;    // all but the rows; null: nothing
+    std::unique_ptr<Head> head;         // all but the rows; null: nothing
   };
 
   // A new one has room for `row_bytes`.
   Update& UpdateOf(const Target& target, size_t row_bytes);
   Update& Begin(const Target& target, size_t row_bytes);
   static bool IsAscending(const Update& update);
-  static Partition& HeadOf(Update& update);
+  static Head& HeadOf(Update& update);
   static std::string Rebuilt(Update& update);
 
   absl::InlinedVector<Update, 2> updates_;

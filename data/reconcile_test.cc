@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "data/balanced_merge.h"
 #include "data/codec.h"
 #include "data/partition.h"
 #include "data/testing/random_data.h"
@@ -223,6 +224,21 @@ TEST_P(MergeLaws, AnyOrderAndGroupingGivesEqualBytes) {
       }
       ASSERT_EQ(Bytes(heap[0]), Bytes(expected));
     }
+  }
+}
+
+TEST_P(MergeLaws, ABalancedMergeEqualsOneByOne) {
+  for (int count = 0; count < 70; ++count) {
+    Partition expected{.key = DecoratedKey::Of("k")};
+    Partition total = expected;
+    PartitionMerge merge;
+    for (int n = 0; n < count; ++n) {
+      const Partition write = Next();
+      MergeInto(&expected, write);
+      merge.Add(write);
+    }
+    std::move(merge).MoveInto(&total);
+    ASSERT_EQ(total, expected) << count;
   }
 }
 

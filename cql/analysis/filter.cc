@@ -1,6 +1,7 @@
 #include "cql/analysis/filter.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 
 #include "base/check.h"
@@ -70,6 +71,10 @@ int BoundFilter::CompareTo(const std::vector<std::string>& alternative,
   return 0;
 }
 
+void BoundFilter::SortAlternatives() {
+  std::ranges::sort(alternatives, std::bind_front(&BoundFilter::IsBefore, this));
+}
+
 bool BoundFilter::Matches(const RowView& view) const {
   std::string scratch;
   std::vector<std::string> values;
@@ -102,11 +107,13 @@ bool BoundFilter::Matches(const RowView& view) const {
     const std::optional<std::string_view> value = MapValue(type, values[0], *element);
     return value && IsInOrder(op, type.arguments()[1].Compare(analysis.Apply(*value), wanted()));
   }
-  const auto holds = [&](const auto& alternative) {
+  if (op == Operator::kIn || op == Operator::kNotEqual) {
+    const auto is_before = std::bind_front(&BoundFilter::IsBefore, this);
+    return std::ranges::binary_search(alternatives, values, is_before) == (op == Operator::kIn);
+  }
+  return std::ranges::any_of(alternatives, [&](const auto& alternative) {
     return IsInOrder(op, CompareTo(alternative, values));
-  };
-  return op == Operator::kNotEqual ? std::ranges::all_of(alternatives, holds)
-                                   : std::ranges::any_of(alternatives, holds);
+  });
 }
 
 }  // namespace tholos::cql

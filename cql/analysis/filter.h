@@ -46,9 +46,14 @@ struct BoundFilter {
   std::vector<std::string> written;
   bool lacks = false;  // CONTAINS and CONTAINS KEY are negated.
 
+  // Call this after the last change to `alternatives`, so that Matches can search them.
+  void SortAlternatives();
   bool Matches(const RowView& view) const;
 
  private:
+  bool IsBefore(const std::vector<std::string>& a, const std::vector<std::string>& b) const {
+    return CompareTo(b, a) < 0;
+  }
   int CompareTo(const std::vector<std::string>& alternative,
                 const std::vector<std::string>& values) const;
 };

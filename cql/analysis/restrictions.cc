@@ -339,6 +339,7 @@ absl::StatusOr<std::vector<BoundFilter>> Restrictions::Filters(Request& request,
       value = filter.as_ipv6 ? data::AsIpv6(value) : filter.analysis.Apply(value);
     }
   }
+  for (BoundFilter& filter : bound) filter.SortAlternatives();
   return bound;
 }
 

@@ -68,10 +68,6 @@ class BatchPlan final : public Plan {
   auth::Needs needs_;  // those of all its statements
 };
 
-bool HasOnlyRows(const data::Partition& update) {
-  return update.deletion.live() && !update.static_row && update.range_tombstones.empty();
-}
-
 }  // namespace
 
 absl::StatusOr<std::optional<ConditionalAnswer>> AnswerOfBatch(const std::vector<PlanPtr>& plans,
@@ -93,21 +89,6 @@ absl::StatusOr<std::optional<ConditionalAnswer>> AnswerOfBatch(const std::vector
     return base::InvalidRequest("Batch with conditions cannot span multiple tables");
   }
   return std::optional<ConditionalAnswer>(std::in_place, writes, /*in_batch=*/true);
-}
-
-// MergeInto visits every row of the partition, which is quadratic for a batch of many rows. A new row that no
-// tombstone can cover only needs its position.
-void AddToPartition(data::Partition* into, data::Partition from) {
-  if (from.rows.size() == 1 && HasOnlyRows(from) && HasOnlyRows(*into)) {
-    data::Row& row = from.rows[0];
-    const auto at =
-        std::ranges::lower_bound(into->rows, row.clustering, {}, &data::Row::clustering);
-    if (at == into->rows.end() || at->clustering != row.clustering) {
-      into->rows.insert(at, std::move(row));
-      return;
-    }
-  }
-  data::MergeInto(into, std::move(from));
 }
 
 BatchWrite::BatchWrite(BatchType type, const std::vector<PlanPtr>& plans,

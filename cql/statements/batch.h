@@ -34,9 +34,6 @@ struct BatchKinds {
 absl::StatusOr<std::optional<ConditionalAnswer>> AnswerOfBatch(const std::vector<PlanPtr>& plans,
                                                                bool has_timestamp);
 
-// Like data::MergeInto, but fast for a single new row.
-void AddToPartition(data::Partition* into, data::Partition from);
-
 // One execution. Every Add first, then Write, once. The request's `one_timestamp` is set before, and
 // the plans outlive this.
 class BatchWrite {

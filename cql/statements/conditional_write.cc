@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/statistics/shard_statistics.h"
+#include "data/balanced_merge.h"
 
 namespace tholos::cql {
 namespace {
@@ -164,14 +165,16 @@ absl::StatusOr<std::optional<data::Mutation>> ConditionalWrite::Decide(const dat
   data::Mutation mutation;
   mutation.table = statements_.front().plan->table().id;
   mutation.update.key = statements_.front().bound.targets.partitions.front();
+  data::PartitionMerge updates;
   for (Statement& statement : statements_) {
     THOLOS_ASSIGN_OR_RETURN(
         data::Partition update,
         statement.plan->MakeUpdate(&statement.bound, found, timestamp, request));
     if (!update.deletion.live()) --update.deletion.timestamp;
     for (data::RangeTombstone& range : update.range_tombstones) --range.deletion.timestamp;
-    data::MergeInto(&mutation.update, std::move(update));
+    updates.Add(std::move(update));
   }
+  std::move(updates).MoveInto(&mutation.update);
   if (statements_.size() > 1) {
     // One statement may have deleted the row that another has found.
     const ConstraintChecker::Existing existing{found, request.wall_seconds()};

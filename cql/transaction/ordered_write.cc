@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include "base/status_macros.h"
-#include "cql/statements/batch.h"
+#include "data/balanced_merge.h"
 
 namespace tholos::cql {
 
@@ -34,6 +34,7 @@ absl::StatusOr<std::vector<data::Partition>> OrderedWrite::Decide(
   request.wall_micros = timestamp;
   request.list_elements = 0;
   std::vector<data::Partition> updates(found.size());
+  absl::InlinedVector<data::PartitionMerge, 1> merges(found.size());
   size_t bytes = 0;
   for (auto& [plan, bound, partitions] : statements_) {
     for (const size_t i : partitions) {
@@ -46,9 +47,10 @@ absl::StatusOr<std::vector<data::Partition>> OrderedWrite::Decide(
       bytes += data::ApproximateBytes(update);
       if (bytes > kUpdateBytesMax)
         return base::InvalidRequest("the write is too large for one transaction");
-      AddToPartition(&updates[i], std::move(update));
+      merges[i].Add(std::move(update));
     }
   }
+  for (size_t i = 0; i < updates.size(); ++i) std::move(merges[i]).MoveInto(&updates[i]);
   return updates;
 }
 
