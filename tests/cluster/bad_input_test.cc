@@ -281,9 +281,11 @@ TEST_F(BadInput, StartFailuresNameTheirCause) {
   cluster.StartAll();
   ASSERT_TRUE(cluster.WaitUp(1));
 
+  const ProcessCluster unused(2);
+
   // The same directory.
-  ProcessResult result =
-      RunProcess({BinaryPath("tholosd"), "--data", cluster.directory(0), "--listen", "127.0.0.99"});
+  ProcessResult result = RunProcess(
+      {BinaryPath("tholosd"), "--data", cluster.directory(0), "--listen", unused.address(0)});
   EXPECT_EQ(result.exit_code, 1);
   EXPECT_THAT(result.output, HasSubstr(cluster.directory(0)));
 
@@ -305,9 +307,9 @@ TEST_F(BadInput, StartFailuresNameTheirCause) {
   EXPECT_THAT(result.output, HasSubstr("open_network"));
 
   // A stop while it waits for seeds that are not there.
-  result =
-      RunProcess({"/usr/bin/timeout", "--preserve-status", "5", BinaryPath("tholosd"), "--data",
-                  other.path() + "/waits", "--listen", "127.0.0.99", "--seeds", "127.0.0.98"});
+  result = RunProcess({"/usr/bin/timeout", "--preserve-status", "5", BinaryPath("tholosd"),
+                       "--data", other.path() + "/waits", "--listen", unused.address(0), "--seeds",
+                       unused.address(1)});
   EXPECT_EQ(result.exit_code, 0);
   EXPECT_THAT(result.output, HasSubstr("stopped before it was up"));
 

@@ -4,9 +4,12 @@
 #include <grpcpp/create_channel.h>
 #include <poll.h>
 #include <signal.h>
+#include <spawn.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -14,7 +17,10 @@
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "base/check.h"
 #include "gtest/gtest.h"
 
 namespace tholos::cluster_test {
@@ -35,6 +41,22 @@ pid_t Spawn(const std::vector<std::string>& arguments, const std::string& output
   if (!directory.empty() && chdir(directory.c_str()) != 0) _exit(126);
   execv(argv[0], argv.data());
   _exit(127);
+}
+
+pid_t StartHarness(int nodes, int socket) {
+  const std::string count = std::to_string(nodes);
+  const char* const argv[] = {
+      "env",  "PYTHONPATH=" THOLOS_TESTS_DIR, "python3", "-m", "harness.remote", count.c_str(),
+      nullptr};
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, socket, STDIN_FILENO);
+  posix_spawn_file_actions_adddup2(&actions, socket, STDOUT_FILENO);
+  pid_t pid = -1;
+  THOLOS_CHECK(
+      posix_spawnp(&pid, argv[0], &actions, nullptr, const_cast<char* const*>(argv), environ) == 0);
+  posix_spawn_file_actions_destroy(&actions);
+  return pid;
 }
 
 std::string ReadWhole(const std::string& path) {
@@ -80,21 +102,20 @@ ProcessResult RunProcess(const std::vector<std::string>& arguments) {
   return {WIFEXITED(status) ? WEXITSTATUS(status) : -1, ReadWhole(output)};
 }
 
-ProcessCluster::ProcessCluster(int nodes) {
-  // 127.A.B.n: a network of this process's own, as far as pids differ.
-  const auto pid = static_cast<unsigned>(getpid());
-  static unsigned instances = 0;
-  constexpr unsigned kPerNetwork = 24;
-  // The two shards of one program run at once, with pids that may be close to each other.
-  const char* shard = std::getenv("GTEST_SHARD_INDEX");
-  const unsigned half = shard != nullptr && std::string_view(shard) == "0" ? 125 : 0;
-  prefix_ = absl::StrCat("127.", 1 + half + (pid >> 8) % 125, ".",
-                         (pid + instances / kPerNetwork) % 256, ".");
-  const unsigned first = 10 * (1 + instances++ % kPerNetwork);
-  members_.resize(nodes);
-  prefix_ += std::to_string(first).substr(0, std::to_string(first).size() - 1);
+ProcessCluster::ProcessCluster(int nodes) : members_(nodes) {
+  int ends[2];
+  THOLOS_CHECK(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0);
+  harness_pid_ = StartHarness(nodes, ends[1]);
+  close(ends[1]);
+  harness_ = fdopen(ends[0], "r");
+  const std::vector<std::string> places = absl::StrSplit(ReadLine(), '\t');
+  THOLOS_CHECK(places.size() == 1 + 3 * members_.size());
+  auto place = places.begin();
+  root_ = *place++;
   for (int n = 0; n < nodes; ++n) {
-    std::filesystem::create_directories(directory(n));
+    members_[n].address = *place++;
+    members_[n].directory = *place++;
+    members_[n].log = *place++;
     grpc::ChannelArguments arguments;
     // A node that is killed and started again is to be found at once.
     arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 200);
@@ -113,73 +134,80 @@ ProcessCluster::~ProcessCluster() {
   for (int n = 0; n < static_cast<int>(members_.size()); ++n) {
     if (testing::Test::HasFailure())
       std::fprintf(stderr, "---- log of node %d\n%s\n", n, LogOf(n).c_str());
-    Kill(n);
   }
+  shutdown(fileno(harness_), SHUT_WR);
+  int status = 0;
+  waitpid(harness_pid_, &status, 0);
+  EXPECT_EQ(status, 0) << "the harness has failed";
+  EXPECT_EQ(std::fclose(harness_), 0);
 }
 
-std::string ProcessCluster::address(int n) const { return absl::StrCat(prefix_, n + 1); }
-std::string ProcessCluster::host(int n) const { return absl::StrCat(address(n), ":9043"); }
-std::string ProcessCluster::directory(int n) const {
-  return absl::StrCat(directory_.path(), "/node", n);
-}
-std::string ProcessCluster::LogOf(int n) const { return ReadWhole(directory(n) + ".log"); }
-
-std::vector<std::string> ProcessCluster::Arguments(int n) const {
-  std::string seeds;
-  const int count = seeds_ > 0 ? seeds_ : static_cast<int>(members_.size());
-  for (int i = 0; i < count; ++i) absl::StrAppend(&seeds, i == 0 ? "" : ",", address(i));
-  std::vector<std::string> arguments = {program_.empty() ? BinaryPath("tholosd") : program_,
-                                        "--data",
-                                        directory(n),
-                                        "--listen",
-                                        address(n),
-                                        "--seeds",
-                                        seeds};
-  if (extra_.empty()) {
-    arguments.insert(arguments.end(), {"--shards", "2"});
-  } else {
-    arguments.insert(arguments.end(), extra_.begin(), extra_.end());
+std::string ProcessCluster::ReadLine() {
+  std::string line;
+  for (int c = 0; (c = std::fgetc(harness_)) != '\n';) {
+    THOLOS_CHECK(c != EOF) << "the harness has ended";
+    line += static_cast<char>(c);
   }
-  return arguments;
+  return line;
 }
+
+std::string ProcessCluster::Ask(const std::vector<std::string>& words) {
+  const std::string line = absl::StrJoin(words, "\t") + "\n";
+  const std::scoped_lock lock(harness_mutex_);
+  THOLOS_CHECK(send(fileno(harness_), line.data(), line.size(), MSG_NOSIGNAL) == std::ssize(line));
+  return ReadLine();
+}
+
+int ProcessCluster::NoteEnd(int n, const std::string& response) {
+  members_[n].pid = -1;
+  members_[n].exit_code = std::max(std::stoi(response), -1);
+  return members_[n].exit_code;
+}
+
+std::string ProcessCluster::LogOf(int n) const { return ReadWhole(members_[n].log); }
 
 void ProcessCluster::Start(int n) {
   ASSERT_FALSE(running(n));
-  members_[n].pid = Spawn(Arguments(n), directory(n) + ".log", "");
+  std::string seeds;
+  const int count = seeds_ > 0 ? seeds_ : static_cast<int>(members_.size());
+  for (int i = 0; i < count; ++i) absl::StrAppend(&seeds, i == 0 ? "" : ",", address(i));
+  std::vector<std::string> words = {"start", std::to_string(n),
+                                    program_.empty() ? BinaryPath("tholosd") : program_, "--seeds",
+                                    seeds};
+  if (extra_.empty()) words.insert(words.end(), {"--shards", "2"});
+  words.insert(words.end(), extra_.begin(), extra_.end());
+  members_[n].pid = std::stoi(Ask(words));
 }
 
 void ProcessCluster::StartAll() {
   for (int n = 0; n < static_cast<int>(members_.size()); ++n) Start(n);
 }
 
-void ProcessCluster::Signal(int n, int signal_number) { kill(members_[n].pid, signal_number); }
+void ProcessCluster::Signal(int n, int signal_number) {
+  THOLOS_CHECK(members_[n].pid > 0) << "node " << n << " does not run";
+  kill(members_[n].pid, signal_number);
+}
 
 void ProcessCluster::Kill(int n) {
   if (!running(n)) return;
   Signal(n, SIGKILL);
-  waitpid(members_[n].pid, nullptr, 0);
-  members_[n].pid = -1;
+  NoteEnd(n, Ask({"wait", std::to_string(n)}));
 }
 
 int ProcessCluster::Terminate(int n) {
   Signal(n, SIGTERM);
-  int status = 0;
-  waitpid(members_[n].pid, &status, 0);
-  members_[n].pid = -1;
-  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+  return NoteEnd(n, Ask({"wait", std::to_string(n)}));
 }
 
 int ProcessCluster::AwaitEnd(int n, absl::Duration max) {
-  int status = 0;
-  if (!Eventually(max, [&] { return waitpid(members_[n].pid, &status, WNOHANG) != 0; })) return -1;
-  members_[n].pid = -1;
-  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+  return Eventually(max, [&] { return !running(n); }) ? members_[n].exit_code : -1;
 }
 
 bool ProcessCluster::running(int n) {
   if (members_[n].pid <= 0) return false;
-  if (waitpid(members_[n].pid, nullptr, WNOHANG) == 0) return true;
-  members_[n].pid = -1;
+  const std::string response = Ask({"poll", std::to_string(n)});
+  if (response == "running") return true;
+  NoteEnd(n, response);
   return false;
 }
 

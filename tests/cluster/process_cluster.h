@@ -1,11 +1,13 @@
-// Real tholosd processes on loopback addresses and directories of their own, so that runs do not
-// collide.
+// Real tholosd processes for tests in C++. The harness (tests/harness/remote.py) gives them their
+// addresses and directories, starts them, and kills them when the test ends or crashes.
 #pragma once
 
 #include <sys/types.h>
 
+#include <cstdio>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -69,12 +71,11 @@ class ProcessCluster {
   // All nodes that run see exactly `count` nodes up.
   bool WaitUp(int count, absl::Duration max = absl::Seconds(60));
 
-  std::string address(int n) const;  // "127.1.2.3"
-  std::string host(int n) const;     // "127.1.2.3:9043"
-  std::string directory(int n) const;
+  std::string address(int n) const { return members_[n].address; }  // "127.1.2.3"
+  std::string host(int n) const { return address(n) + ":9043"; }
+  std::string directory(int n) const { return members_[n].directory; }
   std::string LogOf(int n) const;
-  const std::string& root() const { return directory_.path(); }
-  std::vector<std::string> Arguments(int n) const;
+  const std::string& root() const { return root_; }
 
   // One statement through node n.
   grpc::Status Execute(int n, const std::string& query, tholos::v1::Consistency consistency,
@@ -89,12 +90,22 @@ class ProcessCluster {
 
  private:
   struct Member {
+    std::string address, directory, log;
     pid_t pid = -1;
+    int exit_code = -1;  // Of the last process that has ended.
     std::unique_ptr<tholos::v1::Tholos::Stub> cql;
     std::unique_ptr<tholos::v1::Admin::Stub> admin;
   };
-  TemporaryDirectory directory_;
-  std::string prefix_;  // of the addresses
+  // Sends a request to the harness, and returns its response.
+  std::string Ask(const std::vector<std::string>& words);
+  std::string ReadLine();
+  // Notes the node's end from the harness's response. Returns the exit code, or -1 after a signal.
+  int NoteEnd(int n, const std::string& response);
+
+  pid_t harness_pid_ = -1;
+  std::mutex harness_mutex_;
+  std::FILE* harness_ = nullptr;  // A socket to its standard input and output.
+  std::string root_;
   std::vector<std::string> extra_;
   std::string program_;
   int seeds_ = 0;

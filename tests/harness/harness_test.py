@@ -1,9 +1,10 @@
 """The harness itself. Whole runs of pytest check the plugin."""
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
-from harness import ROOT, Cluster, Network, eventually
+from harness import BIN, ROOT, Cluster, Network, eventually
 
 STORY = """
 import pytest
@@ -57,6 +58,21 @@ def test_a_network_is_taken_while_one_of_its_nodes_lives():
         cluster.network.lock.close()
         with Network() as other:
             assert other.prefix != cluster.network.prefix
+
+
+def test_the_nodes_of_a_test_in_another_language_end_with_it():
+    with subprocess.Popen([sys.executable, "-m", "harness.remote", "2"], cwd=ROOT / "tests", text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as remote:
+        def ask(*words):
+            print(*words, sep="\t", file=remote.stdin, flush=True)
+            return remote.stdout.readline().strip()
+
+        directory = Path(remote.stdout.readline().split("\t")[0])
+        ask("start", 0, BIN / "tholosd", "--set", "no_such_setting=1")
+        assert ask("wait", 0) == "2"
+        pid = ask("start", 1, BIN / "tholosd")
+        assert ask("poll", 1) == "running"
+    assert remote.returncode == 0 and not directory.exists() and not Path("/proc", pid).exists()
 
 
 def test_waiting_ends_with_the_last_value():

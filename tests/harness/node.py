@@ -1,4 +1,4 @@
-"""One tholosd. This is the only place where a test in Python starts it."""
+"""One tholosd. Tests and benchmarks start it only here."""
 import contextlib
 import http.client
 import json
