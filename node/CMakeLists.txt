@@ -137,9 +137,10 @@ target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 t
 add_executable(tholosd no_seeded_faults.cc)
 target_link_libraries(tholosd PRIVATE tholos_server_main tholos_allocator)
 if(THOLOS_QUICK)
-  # Of the copies of an inline function, the linker keeps the first. That must be an optimised one.
+  # Of the copies of an inline function, the linker keeps the first. That must be an optimised one, so the objects come
+  # first. An archive would also have its cold ones.
   foreach(module base data sstable storage ring rpc replica coordinator cql server)
-    target_link_options(tholosd PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:tholos_${module}>,--no-whole-archive")
+    target_link_options(tholosd PRIVATE $<TARGET_OBJECTS:tholos_${module}>)
   endforeach()
 endif()
 
