@@ -127,6 +127,8 @@ tholos_module(cql
     statements/statements.cc
     statements/truncate.cc
     statements/unpaged_room.cc
+    growing_room.cc
+    statement_memory.cc
     statements/update.cc
     statements/user_types.cc
     statements/plain_batch.cc
@@ -229,6 +231,8 @@ if(THOLOS_TESTS)
       protocol/protocol_test.cc
       protocol/type_test.cc
     LIBS tholos_cql)
+  # It replaces operator new, so it is a program of its own.
+  tholos_test(cql_memory_test SOURCES statement_memory_test.cc testing/memory_node.cc LIBS tholos_cql tholos_base_sim)
 endif()
 
 # Measured by hand, not run with the tests.

@@ -57,9 +57,16 @@ struct QueryLimits {
   uint64_t tombstones_max = 100'000;
   // Statements of all clients that stay prepared, in bytes of text and overhead ...
   size_t prepared_bytes_max = 16 << 20;
-  // ... and the plans that one shard keeps of them, by the estimate of prepared_cache.h.
+  // ... and the plans that one shard keeps of them, by Plan::bytes.
   size_t prepared_plan_bytes_max = 16 << 20;
 };
+
+// A shard's room for what large statements build has at most this size.
+inline constexpr size_t kStatementRoomBytesMax = 64 << 20;
+// The keys that the IN lists of a statement multiply to may have this size.
+inline constexpr size_t kExpandedKeyBytesMax = 32 << 20;
+// So much may IN lists make of a batch, or of a statement's write to one partition. No mutation can be that large.
+inline constexpr size_t kExpandedWriteBytesMax = 64 << 20;
 
 // Rows of a page whose size the client leaves open.
 inline constexpr uint32_t kPageRowsDefault = 5000;

@@ -29,6 +29,7 @@ bool StatementParser::ParseAll(ParsedStatement* out) {
   if (!At(TokenKind::kEnd)) return Unexpected("end of statement");
   out->markers = std::move(markers_);
   out->fingerprint = fingerprint();
+  out->tokens = tokens();
   return true;
 }
 

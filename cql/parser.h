@@ -56,6 +56,7 @@ struct ParseOptions {
 struct ParsedStatement {
   Statement statement;
   std::vector<BindMarker> markers;  // all of the statement's; markers[i].index == i
+  size_t tokens = 0;                // Its words and symbols.
   uint64_t fingerprint = 0;         // Equal for statements that differ only in their values.
 };
 

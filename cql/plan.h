@@ -26,6 +26,7 @@
 #include "cql/query_processor.h"
 #include "cql/repeatable_values.h"
 #include "cql/running_statements.h"
+#include "cql/statement_memory.h"
 #include "cql/statements/unpaged_room.h"
 #include "cql/table_size.h"
 #include "cql/time_uuid.h"
@@ -50,6 +51,7 @@ struct Services {
   const ClientList* clients;  // null: not known
   base::RandomStream random;  // of the shard
   base::SecureUuids uuids;
+  GrowingRoom statement_room;  // For StatementMemory.
   TimeUuidSource time_uuids{random};
   UnpagedRoom unpaged_room{limits.unpaged_bytes_max};
   auth::Roles* roles = nullptr;           // set before any plan runs
@@ -114,9 +116,14 @@ struct Request {
   std::optional<uint32_t> list_elements;
   // The largest ReadPage::newest so far. Nothing: it is not known.
   std::optional<data::Timestamp> newest_read;
-  QueryResult result;  // the plan fills it in
+  StatementMemory memory;
+  size_t expanded_bytes = 0;  // What the IN lists of its writes have come to so far.
+  QueryResult result;         // the plan fills it in
   ReadWork work;
   int64_t wall_seconds() const { return now_seconds.value_or(wall_micros / 1'000'000); }
+  base::Task<absl::Status> Charge(size_t bytes) {
+    return memory.Charge(services->statement_room, bytes, routing.deadline);
+  }
 };
 
 // For each column of the partition key, the last marker that stands for a value of it. Drivers choose
@@ -173,6 +180,9 @@ class Plan {
   using Timeouts = std::vector<std::variant<absl::Duration, size_t>>;
   const Timeouts& timeouts() const { return timeouts_; }
   void set_timeouts(Timeouts timeouts) { timeouts_ = std::move(timeouts); }
+  // About the memory that it holds (AnalysisContext::plan_bytes).
+  size_t bytes() const { return bytes_; }
+  void set_bytes(size_t bytes) { bytes_ = bytes; }
   void set_parameters(std::vector<ResultColumn> parameters) { parameters_ = std::move(parameters); }
 
  protected:
@@ -184,6 +194,7 @@ class Plan {
 
  private:
   std::string text_;
+  size_t bytes_ = 0;
   uint64_t fingerprint_ = 0;
   uint64_t statement_hash_ = 0;
   uint64_t parameters_id_ = 0;

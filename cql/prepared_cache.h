@@ -117,10 +117,7 @@ struct PreparedPlan {
   data::Schema::Ptr schema;
 };
 
-// The cost of a plan is that of its text: see PlanCost.
+// The cost of a plan is Plan::bytes.
 using PreparedPlans = LruCache<PreparedPlan>;
-// Plans are a few times larger than texts; this covers the plan of any statement without long IN
-// lists.
-inline size_t PlanCost(size_t text_bytes) { return 1024 + 16 * text_bytes; }
 
 }  // namespace tholos::cql

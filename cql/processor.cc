@@ -141,7 +141,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
         !std::ranges::count(markers, KeyMarkers::value_type())) {
       for (const auto& marker : markers) info.partition_key_indexes.push_back(*marker);
     }
-    shard.plans.Put(info.id, {*plan, state->schema_ptr()}, PlanCost(query.size()));
+    shard.plans.Put(info.id, {*plan, state->schema_ptr()}, (*plan)->bytes());
     texts_.Put(info.id, {std::move(keyspace), std::move(query), info.parameters_id});
     prepared_bytes_.Set(static_cast<int64_t>(texts_.bytes()));
     co_return info;
@@ -279,9 +279,11 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) trace = BeginTrace(options, "Execute CQL3 query", query);
-    absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, options.keyspace, state);
-    if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     Request request;
+    absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, options.keyspace, state);
+    if (plan.ok() && !request.memory.TryCharge(shard.services.statement_room, (*plan)->bytes()))
+      plan = co_await WaitAndPlanAgain(shard, *std::move(plan), query, options, state, request);
+    if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     const auto audit = StatementAudit::Begin(deps_.audit, options);
     const std::string_view role = shard.classes.Of(options.who).role;
     absl::Status status = roles_.Check(options.who, (*plan)->needs());
@@ -467,6 +469,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     context.statement_hash =
         base::Checksum64(text, base::Checksum64(own_keyspace ? std::string_view() : keyspace));
     context.parameters.resize(parsed->markers.size());
+    context.CountText(text.size(), parsed->tokens);
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, AnalyzeStatement(parsed->statement, &context));
     plan->set_text(Abbreviate(HidePassword(text), kTextShown));
     if (!own_keyspace.has_value()) plan->set_session_keyspace(keyspace);
@@ -475,6 +478,19 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     if (shard.services.statistics != nullptr)
       plan->set_fingerprint(ShardStatistics::FingerprintOf(*plan, parsed->fingerprint));
     return plan;
+  }
+
+  // There is no room for `plan`. It is dropped, so that a request that waits holds no more than its text.
+  base::Task<absl::StatusOr<PlanPtr>> WaitAndPlanAgain(Shard& shard, PlanPtr plan,
+                                                       std::string_view text,
+                                                       const QueryOptions& options,
+                                                       ring::ClusterState::Ptr state,
+                                                       Request& request) const {
+    const size_t bytes = plan->bytes();
+    plan.reset();
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await request.memory.Charge(shard.services.statement_room, bytes, options.deadline));
+    co_return MakePlan(shard, text, options.keyspace, state);
   }
 
   absl::StatusOr<PlanPtr> FindPlan(Shard& shard, const PreparedId& id, uint64_t parameters_id,
@@ -490,7 +506,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, MakePlan(shard, text->text, text->keyspace, state));
     if (ParametersDigest(*plan) != text->parameters) return Unprepared(id);
     plan->set_parameters_id(text->parameters);
-    shard.plans.Put(id, {plan, state->schema_ptr()}, PlanCost(text->text.size()));
+    shard.plans.Put(id, {plan, state->schema_ptr()}, plan->bytes());
     return plan;
   }
 
@@ -610,6 +626,11 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
           item.statement.index() == 0
               ? MakePlan(shard, std::get<0>(item.statement), options.keyspace, request.state)
               : FindPlan(shard, std::get<1>(item.statement), item.parameters_id, request.state);
+      if (plan.ok() && item.statement.index() == 0 &&
+          !request.memory.TryCharge(shard.services.statement_room, (*plan)->bytes())) {
+        plan = co_await WaitAndPlanAgain(shard, *std::move(plan), std::get<0>(item.statement),
+                                         options, request.state, request);
+      }
       if (!plan.ok()) co_return plan.status();
       plans.push_back(*std::move(plan));
       if (plans.size() % BatchWrite::kStatementsBetweenChecks == 0) co_await base::YieldIfDue();

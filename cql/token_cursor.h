@@ -80,6 +80,7 @@ class TokenCursor {
   const absl::Status& status() const { return status_; }
   // Of the tokens so far (statistics/normalize.h).
   uint64_t fingerprint() const { return fingerprint_; }
+  size_t tokens() const { return tokens_; }
 
  private:
   void Advance(Token* last);

@@ -309,7 +309,8 @@ void NodeImpl::BuildQueries() {
        .transactions_return_applied = options_.transactions_return_applied,
        .faults = options_.faults,
        .running = monitor_->running(),
-       .cancel = monitor_->canceller()});
+       .cancel = monitor_->canceller(),
+       .statement_room_bytes = static_cast<size_t>(ReadBytesOfShard(cql::kStatementRoomBytesMax))});
 }
 
 void NodeImpl::BuildWatch() {

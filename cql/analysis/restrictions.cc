@@ -18,12 +18,26 @@ absl::Status TooManyKeys(std::string_view what, size_t found, size_t limit) {
                                            " ", what, ", the limit is ", limit));
 }
 
+size_t KeyBytesOf(const std::vector<std::vector<std::string>>& keys) {
+  size_t bytes = 0;
+  for (const std::vector<std::string>& key : keys)
+    for (const std::string& part : key) bytes += part.size();
+  return bytes;
+}
+
 // Each alternative extended by each prefix.
 absl::StatusOr<std::vector<std::vector<std::string>>> Product(
     std::vector<std::vector<std::string>> prefixes,
     std::vector<std::vector<std::string>> alternatives, std::string_view what, size_t limit) {
   const size_t found = prefixes.size() * alternatives.size();
   if (found > limit) return TooManyKeys(what, found, limit);
+  if (const size_t bytes = found <= 1 ? 0
+                                      : (KeyBytesOf(prefixes) * alternatives.size()) +
+                                            (KeyBytesOf(alternatives) * prefixes.size());
+      bytes > kExpandedKeyBytesMax) {
+    return base::InvalidRequest(base::StrCat("the IN lists expand to keys of ", bytes,
+                                             " bytes, the limit is ", kExpandedKeyBytesMax));
+  }
   if (alternatives.size() == 1) {
     for (std::vector<std::string>& prefix : prefixes) {
       prefix.insert(prefix.end(), alternatives[0].begin(), alternatives[0].end());
@@ -69,6 +83,10 @@ Restrictions Restrictions::OfKey(const TablePtr& table, std::vector<Operand> par
 bool Restrictions::has_partition_in() const {
   return std::any_of(partition_.begin(), partition_.end(),
                      [](const Alternatives& alternatives) { return !alternatives.IsOne(); });
+}
+
+bool Restrictions::has_clustering_in() const {
+  return !std::ranges::all_of(steps_, &Alternatives::IsOne);
 }
 
 bool Restrictions::fixes_all_clustering() const { return FirstOpenClusteringColumn() == nullptr; }

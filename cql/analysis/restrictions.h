@@ -38,6 +38,7 @@ class Restrictions {
   bool has_partition_keys() const { return !partition_.empty(); }
   // More than one partition, or a number of them that only the values tell.
   bool has_partition_in() const;
+  bool has_clustering_in() const;
   bool restricts_clustering() const {
     return !steps_.empty() || !bounds_.empty() || filters_clustering_;
   }

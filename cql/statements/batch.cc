@@ -141,7 +141,7 @@ base::Task<absl::Status> BatchWrite::Add(const Plan& plan, Request& request) {
   if (write->counts() && buffers_.mutations.size() == 0) request.timestamp.reset();
   const uint32_t increments = request.increments;
   const uint64_t additions = buffers_.mutations.additions();
-  if (write->needs_read()) {
+  if (write->may_wait()) {
     THOLOS_CO_RETURN_IF_ERROR(co_await write->ReadAndAddMutations(request, buffers_));
   } else {
     THOLOS_CO_RETURN_IF_ERROR(write->AddMutations(request, buffers_));

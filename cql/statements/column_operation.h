@@ -117,6 +117,8 @@ class BoundOperation {
                                  const RowUnderWay& row);
 
   bool is_static() const { return operation_->is_static; }
+  // Of its bound operands.
+  size_t bytes() const { return key_.value.value_or("").size() + value_.value.value_or("").size(); }
 
  private:
   absl::Status AddIncrement(const RowUnderWay& row) const;

@@ -49,7 +49,7 @@ absl::StatusOr<PlanPtr> Analyze(const DeleteStatement& statement, AnalysisContex
     spec.rows = partition ? WritePlan::Rows::kPartition
                 : fixed   ? WritePlan::Rows::kDeleted
                           : WritePlan::Rows::kRange;
-    return PlanPtr(std::make_shared<WritePlan>(std::move(spec)));
+    return WritePlan::Of(std::move(spec), context);
   }
   bool static_only = table->clustering_size() > 0 && !spec.conditions.NamesRegular();
   for (const ColumnOperation& operation : spec.operations) {
@@ -64,7 +64,7 @@ absl::StatusOr<PlanPtr> Analyze(const DeleteStatement& statement, AnalysisContex
     return ErrorAt(statement.position, "Range deletions are not supported for specific columns");
   }
   spec.rows = static_only ? WritePlan::Rows::kNone : WritePlan::Rows::kCells;
-  return PlanPtr(std::make_shared<WritePlan>(std::move(spec)));
+  return WritePlan::Of(std::move(spec), context);
 }
 
 }  // namespace tholos::cql

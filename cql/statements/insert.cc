@@ -63,7 +63,7 @@ class InsertAnalysis {
       THOLOS_ASSIGN_OR_RETURN(spec.json, Operand::Analyze(*statement_.json, receiver, context_));
       spec.json_default_unset = statement_.json_default_unset;
     }
-    return PlanPtr(std::make_shared<WritePlan>(std::move(spec)));
+    return WritePlan::Of(std::move(spec), context_);
   }
 
  private:

@@ -47,8 +47,8 @@ std::optional<data::Token> TokenOfConditional(const Plan& plan,
 
 bool IsPointWrite(const Plan& plan) {
   const WritePlan* write = plan.write_plan();
-  return write != nullptr && !write->needs_read() && !write->has_partition_in() &&
-         write->conditions().empty() && !write->is_ordered();
+  return write != nullptr && !write->may_wait() && write->conditions().empty() &&
+         !write->is_ordered();
 }
 
 bool PointWriter::Add(const WritePlan& plan, std::string_view values) {

@@ -25,6 +25,8 @@ constexpr uint32_t kCandidatesMax = 16384;
 // Another index may find up to this many rows, which are then compared one by one.
 constexpr uint64_t kFoundByOthersMax = 4000;
 constexpr uint32_t kRowsAtATime = 1000;
+// A candidate takes about this much in its page, besides its vector.
+constexpr size_t kCandidateBytes = 512;
 // The result has no pages, and no protocol can carry more.
 constexpr size_t kNearestBytesMax = 256 << 20;
 
@@ -146,12 +148,15 @@ base::Task<absl::Status> SelectPlan::ReadNearest(ReadingPtr reading) const {
   const uint32_t spare = static_cast<uint32_t>(limit / 2) + kCandidatesSpare;
   // A few stale candidates do not cost a second round.
   uint64_t enough = limit + spare / 2;
+  uint32_t charged = 0;
   for (uint32_t candidates = static_cast<uint32_t>(limit) + spare; !done; candidates *= 4) {
     best.Clear();
     const bool by_vector = candidates <= kCandidatesMax;
     RowReader reader(request);
     reader.options() = options;
     if (by_vector) {
+      const size_t more = candidates - std::exchange(charged, candidates);
+      THOLOS_CO_RETURN_IF_ERROR(co_await request.Charge(more * (vector.size() + kCandidateBytes)));
       reader.options().index = coordinator::IndexCondition{
           .index = wanted.index, .near = vector, .candidates = candidates};
     }

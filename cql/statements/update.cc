@@ -46,7 +46,7 @@ absl::StatusOr<PlanPtr> Analyze(const UpdateStatement& statement, AnalysisContex
                    "only static columns");
   }
   spec.rows = static_only ? WritePlan::Rows::kNone : WritePlan::Rows::kCells;
-  return PlanPtr(std::make_shared<WritePlan>(std::move(spec)));
+  return WritePlan::Of(std::move(spec), context);
 }
 
 }  // namespace tholos::cql

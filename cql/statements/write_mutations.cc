@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "base/errors.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
 #include "cql/statements/insert_json.h"
 #include "cql/statements/write_plan.h"
 #include "data/key_parts.h"
@@ -117,13 +119,32 @@ absl::Status WritePlan::AddPartition(const Bound& bound, const data::DecoratedKe
   return absl::OkStatus();
 }
 
-absl::Status WritePlan::AddAll(Targets targets, const Before& before, Request& request,
-                               WriteBuffers& buffers) const {
-  THOLOS_ASSIGN_OR_RETURN(Bound bound, Bind(std::move(targets), request));
-  THOLOS_ASSIGN_OR_RETURN(bound.stamp.timestamp, MakeTimestamp(request));
+size_t WritePlan::BytesOfPartition(const Bound& bound) {
+  constexpr size_t kPartBytes = 16;  // The head of a cell, a row or a range, roughly.
+  size_t bytes =
+      kPartBytes + (bound.targets.partitions.empty() ? 0 : bound.targets.partitions[0].key.size());
+  for (const BoundOperation& operation : bound.operations)
+    bytes +=
+        (kPartBytes + operation.bytes()) * (operation.is_static() ? 1 : bound.targets.rows.size());
+  for (const std::string& row : bound.targets.rows) bytes += kPartBytes + row.size();
+  for (const data::Slice& range : bound.ranges)
+    bytes += kPartBytes + range.lower.size() + range.upper.size();
+  return bytes;
+}
+
+absl::Status WritePlan::CheckExpandedBytes(size_t bytes) {
+  if (bytes <= kExpandedWriteBytesMax) return absl::OkStatus();
+  return base::InvalidRequest(base::StrCat("the request would write about ", bytes,
+                                           " bytes at once, the limit is ", kExpandedWriteBytesMax,
+                                           ": use shorter IN lists"));
+}
+
+absl::Status WritePlan::AddPartitions(const Bound& bound, std::span<const data::DecoratedKey> keys,
+                                      const Before& before, Request& request,
+                                      WriteBuffers& buffers) const {
   // IN () names no row, and so not the static columns beside them either.
-  if (spec_.rows == Rows::kCells && bound.targets.rows.empty()) bound.targets.partitions.clear();
-  for (const data::DecoratedKey& key : bound.targets.partitions) {
+  if (spec_.rows == Rows::kCells && bound.targets.rows.empty()) return absl::OkStatus();
+  for (const data::DecoratedKey& key : keys) {
     data::Partition checked;
     Update update{*this, {table().id, key.key}, buffers.kept, &buffers.mutations};
     if (!constraints_.empty()) update.decoded = &checked;
@@ -136,13 +157,15 @@ absl::Status WritePlan::AddAll(Targets targets, const Before& before, Request& r
 
 absl::Status WritePlan::AddMutations(Request& request, WriteBuffers& buffers) const {
   if (!key_operands_.empty()) return AddOneRow(request, buffers);
-  THOLOS_ASSIGN_OR_RETURN(Targets targets, TakeTargets(request));
-  return AddAll(std::move(targets), Before(), request, buffers);
+  THOLOS_ASSIGN_OR_RETURN(Bound bound, Bind(request));
+  THOLOS_ASSIGN_OR_RETURN(bound.stamp.timestamp, MakeTimestamp(request));
+  return AddPartitions(bound, bound.targets.partitions, Before(), request, buffers);
 }
 
 absl::StatusOr<data::Partition> WritePlan::MakeUpdate(Bound* bound, const data::Partition& found,
                                                       data::Timestamp timestamp,
                                                       Request& request) const {
+  if (may_wait_) THOLOS_RETURN_IF_ERROR(CheckExpandedBytes(BytesOfPartition(*bound)));
   bound->stamp.timestamp = timestamp;
   bound->stamp.now_seconds = request.wall_seconds();
   const data::DecoratedKey& key = bound->targets.partitions.front();

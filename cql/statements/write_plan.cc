@@ -24,6 +24,8 @@ namespace {
 
 // Partitions of one statement that are written at a time.
 constexpr size_t kConcurrentWrites = 16;
+// They are fewer if their mutations would be larger than this.
+constexpr size_t kConcurrentWriteBytes = 4 << 20;
 
 constexpr char kNoTtl[] = "Cannot provide custom TTL for counter updates";
 constexpr char kNoTimestampGiven[] = "Cannot provide custom timestamp for counter updates";
@@ -120,6 +122,15 @@ absl::Status CheckConditional(const data::TableSchema& table, const UpdateParame
   return absl::OkStatus();
 }
 
+PlanPtr WritePlan::Of(Spec spec, AnalysisContext* context) {
+  // The result of a condition on existence has all columns.
+  const bool shows_all =
+      !spec.conditions.empty() && spec.conditions.kind != Conditions::Kind::kColumns;
+  context->CountStatement(spec.operations.size() +
+                          (shows_all ? spec.table->columns.size() / 2 : 0));
+  return std::make_shared<WritePlan>(std::move(spec));
+}
+
 WritePlan::WritePlan(Spec spec)
     : spec_(std::move(spec)),
       needs_(auth::ToWrite(spec_.table->keyspace, spec_.table->name, !spec_.conditions.empty())),
@@ -145,6 +156,7 @@ WritePlan::WritePlan(Spec spec)
     sorts_parts_ = sorts_parts_ || operation.type.multi_cell();
     has_static_operations_ |= operation.is_static;
   }
+  may_wait_ = needs_read_ || spec_.keys.has_partition_in() || spec_.keys.has_clustering_in();
   if (spec_.rows != Rows::kNone && spec_.rows != Rows::kRange)
     key_operands_ = spec_.keys.PrimaryKeyOperands();
   const auto needs_copies = [](const std::optional<Operand>& operand) {
@@ -266,12 +278,28 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
   co_return before;
 }
 
+base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::ChargeAndRead(Bound* bound,
+                                                                       size_t partitions,
+                                                                       Request& request) const {
+  const size_t bytes = partitions * BytesOfPartition(*bound);
+  THOLOS_CO_RETURN_IF_ERROR(CheckExpandedBytes(request.expanded_bytes += bytes));
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await request.Charge(2 * bytes));  // A string that grows may have twice its bytes.
+  Before before;
+  if (needs_read_) {
+    THOLOS_CO_ASSIGN_OR_RETURN(before, co_await Read(bound->targets, request));
+  }
+  THOLOS_CO_ASSIGN_OR_RETURN(bound->stamp.timestamp, MakeTimestamp(request));
+  co_return before;
+}
+
 base::Task<absl::Status> WritePlan::ReadAndAddMutations(Request& request,
                                                         WriteBuffers& buffers) const {
-  if (!needs_read_) co_return AddMutations(request, buffers);
-  THOLOS_CO_ASSIGN_OR_RETURN(Targets targets, TakeTargets(request));
-  THOLOS_CO_ASSIGN_OR_RETURN(const Before before, co_await Read(targets, request));
-  co_return AddAll(std::move(targets), before, request, buffers);
+  THOLOS_CO_ASSIGN_OR_RETURN(Bound bound, Bind(request));
+  const std::vector<data::DecoratedKey>& keys = bound.targets.partitions;
+  THOLOS_CO_ASSIGN_OR_RETURN(const Before before,
+                             co_await ChargeAndRead(&bound, keys.size(), request));
+  co_return AddPartitions(bound, keys, before, request, buffers);
 }
 
 bool WritePlan::IsIdempotent(const Request& request) const {
@@ -298,7 +326,7 @@ base::Task<absl::Status> WritePlan::Execute(Request& request) const {
   if (NeedsOrder(request)) return WriteOrdered(request);
   if (counts_) request.timestamp.reset();
   request.effects.id_is_optional = counts_ && request.has_request_time;
-  return has_partition_in() || needs_read_ ? WriteAll(request) : WriteOne(request);
+  return may_wait_ ? WriteAll(request) : WriteOne(request);
 }
 
 base::Task<absl::Status> WritePlan::WriteOrdered(Request& request) const {
@@ -342,15 +370,31 @@ base::Task<absl::Status> JoinWrites(std::vector<base::Task<absl::Status>> writes
   co_return outcome;
 }
 
+// The mutations are made a few at a time, just before they are written.
 base::Task<absl::Status> WritePlan::WriteAll(Request& request) const {
+  THOLOS_CO_ASSIGN_OR_RETURN(Bound bound, Bind(request));
+  const std::span<const data::DecoratedKey> keys = bound.targets.partitions;
+  const size_t at_once =
+      std::clamp<size_t>(kConcurrentWriteBytes / BytesOfPartition(bound), 1, kConcurrentWrites);
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const Before before, co_await ChargeAndRead(&bound, std::min(at_once, keys.size()), request));
   WriteBuffers buffers;
-  THOLOS_CO_RETURN_IF_ERROR(co_await ReadAndAddMutations(request, buffers));
   data::MutationBuilder& mutations = buffers.mutations;
-  for (size_t first = 0; first < mutations.size(); first += kConcurrentWrites) {
-    std::vector<base::Task<absl::Status>> writes;
-    for (size_t i = first; i < std::min(first + kConcurrentWrites, mutations.size()); ++i) {
-      writes.push_back(Write(mutations.Take(i), request));
+  // An error that depends on the partition must come before the first write.
+  if (needs_read_ || !constraints_.empty()) {
+    for (size_t i = at_once; i < keys.size(); ++i) {
+      THOLOS_CO_RETURN_IF_ERROR(AddPartitions(bound, keys.subspan(i, 1), before, request, buffers));
+      mutations.Clear();
+      co_await base::YieldIfDue();
     }
+  }
+  for (size_t first = 0; first < keys.size(); first += at_once) {
+    const auto some = keys.subspan(first, std::min(at_once, keys.size() - first));
+    THOLOS_CO_RETURN_IF_ERROR(AddPartitions(bound, some, before, request, buffers));
+    std::vector<base::Task<absl::Status>> writes;
+    for (size_t i = 0; i < mutations.size(); ++i)
+      writes.push_back(Write(mutations.Take(i), request));
+    mutations.Clear();
     THOLOS_CO_RETURN_IF_ERROR(co_await JoinWrites(std::move(writes), request));
   }
   co_return absl::OkStatus();

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -80,6 +81,7 @@ class WritePlan final : public Plan {
     std::optional<Operand> json;
     bool json_default_unset = false;
   };
+  static PlanPtr Of(Spec spec, AnalysisContext* context);
   explicit WritePlan(Spec spec);
 
   // The rows that the statement names.
@@ -108,13 +110,14 @@ class WritePlan final : public Plan {
     return !has_volatile_partition() || (!counts_ && conditions().empty());
   }
 
-  // Adds what the statement writes to `buffers.mutations`: nothing, if all values are unset. Requires !needs_read().
+  // Adds what the statement writes to `buffers.mutations`: nothing, if all values are unset. Requires !may_wait().
   absl::Status AddMutations(Request& request, WriteBuffers& buffers) const;
   // The same for any statement.
   base::Task<absl::Status> ReadAndAddMutations(Request& request, WriteBuffers& buffers) const;
   // Whether those need Request::values although there are value_views.
   bool needs_copied_values() const { return needs_copied_values_; }
-  bool has_partition_in() const { return spec_.keys.has_partition_in(); }
+  // It reads first, or it has IN lists, for whose product it needs memory.
+  bool may_wait() const { return may_wait_; }
   bool needs_read() const { return needs_read_; }
   bool has_timestamp() const { return spec_.parameters.timestamp.has_value(); }
   bool counts() const { return counts_; }
@@ -157,6 +160,9 @@ class WritePlan final : public Plan {
   base::Task<absl::Status> Decide(Request& request) const;
   base::Task<absl::Status> WriteOrdered(Request& request) const;
   base::Task<absl::StatusOr<Before>> Read(const Targets& targets, Request& request) const;
+  // Charges the request for the mutations of so many partitions, reads what the statement needs, and gives `bound` its timestamp.
+  base::Task<absl::StatusOr<Before>> ChargeAndRead(Bound* bound, size_t partitions,
+                                                   Request& request) const;
   // All of it but the timestamp.
   absl::StatusOr<WriteStamp> MakeStamp(Request& request) const;
 
@@ -166,8 +172,11 @@ class WritePlan final : public Plan {
   struct Update;
   absl::Status TakeKeys(Request& request, WriteBuffers& buffers) const;
   absl::Status AddOneRow(Request& request, WriteBuffers& buffers) const;
-  absl::Status AddAll(Targets targets, const Before& before, Request& request,
-                      WriteBuffers& buffers) const;
+  // About the size of the mutation for each partition.
+  static size_t BytesOfPartition(const Bound& bound);
+  static absl::Status CheckExpandedBytes(size_t bytes);
+  absl::Status AddPartitions(const Bound& bound, std::span<const data::DecoratedKey> keys,
+                             const Before& before, Request& request, WriteBuffers& buffers) const;
   absl::Status AddPartition(const Bound& bound, const data::DecoratedKey& key, const Before& before,
                             Request& request, Update& update) const;
   // What the statement does to a row beside its cells.
@@ -179,6 +188,7 @@ class WritePlan final : public Plan {
   bool ordered_ = false;
   const ConstraintChecker constraints_;
   bool needs_read_ = false;
+  bool may_wait_ = false;
   // One for each column of the primary key, if the statement names one row whatever the values are. It then needs no lists of keys
   // and operations.
   std::vector<Operand> key_operands_;

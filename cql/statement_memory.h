@@ -1,0 +1,37 @@
+// StatementMemory: the account of one request for what it builds, beyond its own bytes and its result.
+//
+// It is charged for the plans of unprepared statements, for what IN lists make of a write, and for the candidates of a vector search.
+// Every charge comes before the request's first effect, and lasts until the request ends.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "cql/growing_room.h"
+
+namespace tholos::cql {
+
+// Confined to the shard of its request.
+class StatementMemory {
+ public:
+  // Requests up to this size take no room, because their number is bounded.
+  static constexpr size_t kFreeBytes = 32 << 10;
+
+  // Charges so many bytes more, unless it would have to wait.
+  [[nodiscard]] bool TryCharge(GrowingRoom& room, size_t bytes);
+  // Waits if it has to. The error is kOverloaded.
+  base::Task<absl::Status> Charge(GrowingRoom& room, size_t bytes, base::Deadline deadline);
+
+ private:
+  size_t Lacking(size_t bytes) const {
+    return std::max(charged_ + bytes, share_->bytes()) - share_->bytes();
+  }
+
+  size_t charged_ = 0;
+  // Null until the free bytes are used up. The copies of a request, which are its attempts, have one share.
+  std::shared_ptr<GrowingRoom::Share> share_;
+};
+
+}  // namespace tholos::cql
