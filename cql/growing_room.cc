@@ -10,7 +10,7 @@ GrowingRoom::Share::~Share() {
 }
 
 bool GrowingRoom::Share::TryTake(size_t bytes) {
-  if (room_.shares_.front() != this && room_.held() + bytes > room_.bytes_max_ &&
+  if (bytes > 0 && room_.shares_.front() != this && room_.held() + bytes > room_.bytes_max_ &&
       !room_.held_.IsWithinShare(account_, static_cast<int64_t>(bytes),
                                  static_cast<int64_t>(room_.bytes_max_)))
     return false;

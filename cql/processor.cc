@@ -141,7 +141,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
         !std::ranges::count(markers, KeyMarkers::value_type())) {
       for (const auto& marker : markers) info.partition_key_indexes.push_back(*marker);
     }
-    shard.plans.Put(info.id, {*plan, state->schema_ptr()}, (*plan)->bytes());
+    KeepPlan(shard, info.id, *plan, *state);
     texts_.Put(info.id, {std::move(keyspace), std::move(query), info.parameters_id});
     prepared_bytes_.Set(static_cast<int64_t>(texts_.bytes()));
     co_return info;
@@ -493,6 +493,13 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     co_return MakePlan(shard, text, options.keyspace, state);
   }
 
+  // One plan may exceed the cache. Otherwise each of its executions would make a copy.
+  void KeepPlan(Shard& shard, const PreparedId& id, const PlanPtr& plan,
+                const ring::ClusterState& state) const {
+    shard.plans.Put(id, {plan, state.schema_ptr()},
+                    std::min(plan->bytes(), deps_.limits.prepared_plan_bytes_max / 3 * 2));
+  }
+
   absl::StatusOr<PlanPtr> FindPlan(Shard& shard, const PreparedId& id, uint64_t parameters_id,
                                    const ring::ClusterState::Ptr& state) {
     const PreparedPlan* known = shard.plans.Find(id);
@@ -506,7 +513,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, MakePlan(shard, text->text, text->keyspace, state));
     if (ParametersDigest(*plan) != text->parameters) return Unprepared(id);
     plan->set_parameters_id(text->parameters);
-    shard.plans.Put(id, {plan, state->schema_ptr()}, plan->bytes());
+    KeepPlan(shard, id, plan, *state);
     return plan;
   }
 

@@ -1,9 +1,17 @@
 #include "cql/statement_memory.h"
 
+#include <algorithm>
+
 #include "base/errors.h"
 #include "base/strings.h"
 
 namespace tholos::cql {
+
+// A request counts as at most two thirds of the room. So the largest one fits, a second one does not, and smaller ones go on beside it.
+size_t StatementMemory::Lacking(size_t bytes) const {
+  const size_t counted = std::min(charged_ + bytes, share_->room().bytes_max() / 3 * 2);
+  return counted - std::min(counted, share_->bytes());
+}
 
 bool StatementMemory::TryCharge(GrowingRoom& room, size_t bytes) {
   if (charged_ + bytes > kFreeBytes) {

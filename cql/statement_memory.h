@@ -4,7 +4,6 @@
 // Every charge comes before the request's first effect, and lasts until the request ends.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <memory>
 
@@ -17,7 +16,7 @@ namespace tholos::cql {
 class StatementMemory {
  public:
   // Requests up to this size take no room, because their number is bounded.
-  static constexpr size_t kFreeBytes = 32 << 10;
+  static constexpr size_t kFreeBytes = 64 << 10;
 
   // Charges so many bytes more, unless it would have to wait.
   [[nodiscard]] bool TryCharge(GrowingRoom& room, size_t bytes);
@@ -25,9 +24,8 @@ class StatementMemory {
   base::Task<absl::Status> Charge(GrowingRoom& room, size_t bytes, base::Deadline deadline);
 
  private:
-  size_t Lacking(size_t bytes) const {
-    return std::max(charged_ + bytes, share_->bytes()) - share_->bytes();
-  }
+  // What the share must grow by.
+  size_t Lacking(size_t bytes) const;
 
   size_t charged_ = 0;
   // Null until the free bytes are used up. The copies of a request, which are its attempts, have one share.

@@ -143,6 +143,28 @@ TEST_F(Expansion, TheProductOfLongKeysIsRefusedBeforeItIsBuilt) {
     EXPECT_THAT(Within(16 << 20, head + where), HasSubstr("bytes, the limit is 33554432"));
 }
 
+TEST_F(Expansion, SoIsABatchThatIsDecided) {
+  node_.Run(
+      "CREATE TABLE ranges (p int, a text, b text, c int, s int STATIC, PRIMARY KEY (p, a, b, c))");
+  const std::string texts = "(" + Repeated("'#" + std::string(1000, 'x') + "'", 40) + ")";
+  const std::string deletes = Repeated(
+      "DELETE FROM ranges WHERE p = 1 AND a IN " + texts + " AND b IN " + texts + " AND c > 0", 40,
+      " ");
+  EXPECT_THAT(Within(128 << 20, "BEGIN BATCH UPDATE ranges SET s = 1 WHERE p = 1 IF s = 5 " +
+                                    deletes + " APPLY BATCH"),
+              HasSubstr("at once, the limit is 67108864"));
+}
+
+TEST(PlanBytes, APlanThatExceedsTheCacheIsKept) {
+  MemoryNode node({.prepared_plan_bytes_max = 1 << 20});
+  CreateTables(node);
+  const int64_t before = live_bytes;
+  for (const char* last : {"1", "2", "3"})
+    node.Prepare("SELECT v FROM t WHERE p IN (" + Repeated("#", 20'000) + ", " + last + ")");
+  EXPECT_GT(live_bytes - before, 2 << 20);
+  EXPECT_LT(live_bytes - before, 6 << 20);
+}
+
 // The partitions are written a few at a time, and the list of the last one is too short.
 TEST_F(Expansion, AnErrorInALaterPartitionLeavesTheEarlierOnesAlone) {
   node_.Run("UPDATE t SET l = [1] WHERE c = 1 AND p IN (" + Repeated("#", 99) + ")");
@@ -154,23 +176,24 @@ TEST_F(Expansion, AnErrorInALaterPartitionLeavesTheEarlierOnesAlone) {
   EXPECT_EQ(node_.Rows("SELECT p FROM t WHERE l CONTAINS 2 ALLOW FILTERING").row_count, 99U);
 }
 
-TEST(StatementMemoryTest, ALargeRequestWaitsForOthersAndASmallOneDoesNot) {
+TEST(StatementMemoryTest, OneRequestMayExceedTheRoomAndOnlyASecondOneWaits) {
+  constexpr size_t kRoom = 3 << 20;
   base::sim::TestWorld world;
-  GrowingRoom room(1 << 20);
+  GrowingRoom room(kRoom);
   world.Run([&]() -> base::Task<void> {
-    StatementMemory later;
+    StatementMemory older;
+    StatementMemory second;
+    EXPECT_TRUE(older.TryCharge(room, kRoom / 10));
     {
-      StatementMemory oldest;
-      StatementMemory small;
-      EXPECT_TRUE(oldest.TryCharge(room, 2 << 20));
-      EXPECT_TRUE(small.TryCharge(room, StatementMemory::kFreeBytes));
+      StatementMemory large;
+      StatementMemory smaller;
+      EXPECT_TRUE(large.TryCharge(room, 10 * kRoom));
+      EXPECT_TRUE(smaller.TryCharge(room, kRoom / 10));
       const absl::Status refused =
-          co_await later.Charge(room, 1 << 19, world.clock().Now() + absl::Seconds(1));
+          co_await second.Charge(room, kRoom, world.clock().Now() + absl::Seconds(1));
       EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
-      EXPECT_EQ(room.held(), 2U << 20);
     }
-    EXPECT_TRUE(later.TryCharge(room, 1 << 19));
-    EXPECT_EQ(room.held(), 1U << 19);
+    EXPECT_TRUE(second.TryCharge(room, kRoom));
   });
   EXPECT_EQ(room.held(), 0U);
 }

@@ -38,9 +38,10 @@ struct AnalysisContext {
 
   // An estimate of the plan's memory. cql/statement_memory_test.cc compares it with what each form of statement allocates.
   size_t plan_bytes = 0;
-  void CountText(size_t bytes, size_t tokens) { plan_bytes += 1024 + (3 * bytes) + (160 * tokens); }
-  // For each SELECT and write, and the columns that it keeps something of. Its text need not name them.
-  void CountStatement(size_t columns) { plan_bytes += 2048 + (768 * columns); }
+  void CountText(size_t bytes, size_t tokens) { plan_bytes += 1024 + (3 * bytes) + (128 * tokens); }
+  // The columns are those that the statement keeps something of. Its text need not name them.
+  void CountSelect(size_t columns) { plan_bytes += 2048 + (768 * columns); }
+  void CountWrite(size_t columns) { plan_bytes += 2048 + (320 * columns); }
 };
 
 // kInvalid "line 1:8 <message>".

@@ -49,7 +49,7 @@ absl::StatusOr<Selection> Selection::Analyze(const SelectStatement& statement,
       }
     }
   }
-  context->CountStatement(selection.items_.size() + statement.items.size());
+  context->CountSelect(selection.items_.size() + statement.items.size());
   if (statement.items.size() > context->limits.selectors_max) {
     return base::InvalidRequest(base::StrCat("SELECT has ", statement.items.size(),
                                              " selectors, the limit is ",

@@ -66,6 +66,7 @@ absl::Status ConditionalWrite::Add(const WritePlan& plan, Request& request) {
   request.repeatable.reset();
   THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(request));
   THOLOS_RETURN_IF_ERROR(CheckTargets(plan, bound));
+  THOLOS_RETURN_IF_ERROR(plan.CountExpansion(bound, 1, request).status());
   THOLOS_RETURN_IF_ERROR(AddConditions(plan, bound, request));
   if (plan.needs_read() || plan.constraints().has_required_columns())
     lists_.insert(bound.targets.rows.begin(), bound.targets.rows.end());

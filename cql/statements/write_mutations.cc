@@ -139,6 +139,13 @@ absl::Status WritePlan::CheckExpandedBytes(size_t bytes) {
                                            ": use shorter IN lists"));
 }
 
+absl::StatusOr<size_t> WritePlan::CountExpansion(const Bound& bound, size_t partitions,
+                                                 Request& request) const {
+  const size_t bytes = may_wait_ ? partitions * BytesOfPartition(bound) : 0;
+  THOLOS_RETURN_IF_ERROR(CheckExpandedBytes(request.expanded_bytes += bytes));
+  return bytes;
+}
+
 absl::Status WritePlan::AddPartitions(const Bound& bound, std::span<const data::DecoratedKey> keys,
                                       const Before& before, Request& request,
                                       WriteBuffers& buffers) const {

@@ -126,8 +126,7 @@ PlanPtr WritePlan::Of(Spec spec, AnalysisContext* context) {
   // The result of a condition on existence has all columns.
   const bool shows_all =
       !spec.conditions.empty() && spec.conditions.kind != Conditions::Kind::kColumns;
-  context->CountStatement(spec.operations.size() +
-                          (shows_all ? spec.table->columns.size() / 2 : 0));
+  context->CountWrite(spec.operations.size() + (shows_all ? spec.table->columns.size() : 0));
   return std::make_shared<WritePlan>(std::move(spec));
 }
 
@@ -281,10 +280,10 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
 base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::ChargeAndRead(Bound* bound,
                                                                        size_t partitions,
                                                                        Request& request) const {
-  const size_t bytes = partitions * BytesOfPartition(*bound);
-  THOLOS_CO_RETURN_IF_ERROR(CheckExpandedBytes(request.expanded_bytes += bytes));
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await request.Charge(2 * bytes));  // A string that grows may have twice its bytes.
+  THOLOS_CO_ASSIGN_OR_RETURN(const size_t bytes, CountExpansion(*bound, partitions, request));
+  // A string that grows may have twice its bytes.
+  THOLOS_CO_RETURN_IF_ERROR(co_await request.Charge(
+      (2 * bytes) + (bound->targets.partitions.size() * sizeof(data::DecoratedKey))));
   Before before;
   if (needs_read_) {
     THOLOS_CO_ASSIGN_OR_RETURN(before, co_await Read(bound->targets, request));

@@ -146,6 +146,10 @@ class WritePlan final : public Plan {
   // The same in two steps.
   absl::StatusOr<Targets> TakeTargets(Request& request) const;
   absl::StatusOr<Bound> Bind(Targets targets, Request& request) const;
+  // Returns about the size of the mutations for so many partitions, if the statement may_wait(). kInvalid: with those of the request's
+  // earlier statements, they exceed kExpandedWriteBytesMax.
+  absl::StatusOr<size_t> CountExpansion(const Bound& bound, size_t partitions,
+                                        Request& request) const;
   // The update is for the only partition of `bound`; `found` is what is there.
   absl::StatusOr<data::Partition> MakeUpdate(Bound* bound, const data::Partition& found,
                                              data::Timestamp timestamp, Request& request) const;

@@ -11,6 +11,8 @@ absl::Status OrderedWrite::Add(const WritePlan& plan, Request& request) {
   request.repeatable.reset();
   request.effects.id_is_optional = request.has_request_time && !has_full_table_;
   THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(request));
+  THOLOS_RETURN_IF_ERROR(
+      plan.CountExpansion(bound, bound.targets.partitions.size(), request).status());
   if (!has_full_table_) {
     // With the ballot's timestamp it could win over the client's next ordinary write.
     THOLOS_ASSIGN_OR_RETURN(bound.stamp.timestamp, plan.MakeTimestamp(request));
