@@ -144,7 +144,7 @@ add_library(tholos_process_cluster STATIC cluster/process_cluster.cc)
 target_include_directories(tholos_process_cluster PUBLIC ${tholos_SOURCE_DIR})
 target_link_libraries(tholos_process_cluster
   PUBLIC tholos_base tholos_proto absl::synchronization absl::time Threads::Threads GTest::gmock)
-target_compile_definitions(tholos_process_cluster PRIVATE THOLOS_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
+target_compile_definitions(tholos_process_cluster PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
 
 tholos_test(cluster_process_test
   SOURCES cluster/bad_input_test.cc cluster/bulk_load.cc cluster/bulk_load_test.cc cluster/files_test.cc

@@ -45,9 +45,9 @@ pid_t Spawn(const std::vector<std::string>& arguments, const std::string& output
 
 pid_t StartHarness(int nodes, int socket) {
   const std::string count = std::to_string(nodes);
+  const std::string python_path = absl::StrCat("PYTHONPATH=", THOLOS_SOURCE_DIR, "/tests");
   const char* const argv[] = {
-      "env",  "PYTHONPATH=" THOLOS_TESTS_DIR, "python3", "-m", "harness.remote", count.c_str(),
-      nullptr};
+      "env", python_path.c_str(), "python3", "-m", "harness.remote", count.c_str(), nullptr};
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, socket, STDIN_FILENO);
