@@ -117,7 +117,7 @@ struct PreparedPlan {
   data::Schema::Ptr schema;
 };
 
-// The cost of a plan is Plan::bytes.
+// The cost of a plan is Plan::bytes, up to two thirds of the cache.
 using PreparedPlans = LruCache<PreparedPlan>;
 
 }  // namespace tholos::cql
