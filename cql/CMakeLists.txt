@@ -127,7 +127,7 @@ tholos_module(cql
     statements/statements.cc
     statements/truncate.cc
     statements/unpaged_room.cc
-    growing_room.cc
+    memory_pool.cc
     statement_memory.cc
     statements/update.cc
     statements/user_types.cc

@@ -61,8 +61,8 @@ struct QueryLimits {
   size_t prepared_plan_bytes_max = 16 << 20;
 };
 
-// A shard's room for what large statements build has at most this size.
-inline constexpr size_t kStatementRoomBytesMax = 64 << 20;
+// A shard's pool for what large statements build has at most this size.
+inline constexpr size_t kStatementPoolBytesMax = 64 << 20;
 // The keys that the IN lists of a statement multiply to may have this size.
 inline constexpr size_t kExpandedKeyBytesMax = 32 << 20;
 // So much may IN lists make of a batch, or of a statement's write to one partition. No mutation can be that large.

@@ -51,7 +51,7 @@ struct Services {
   const ClientList* clients;  // null: not known
   base::RandomStream random;  // of the shard
   base::SecureUuids uuids;
-  GrowingRoom statement_room;  // For StatementMemory.
+  MemoryPool statement_pool;  // For StatementMemory.
   TimeUuidSource time_uuids{random};
   UnpagedRoom unpaged_room{limits.unpaged_bytes_max};
   auth::Roles* roles = nullptr;           // set before any plan runs
@@ -122,7 +122,7 @@ struct Request {
   ReadWork work;
   int64_t wall_seconds() const { return now_seconds.value_or(wall_micros / 1'000'000); }
   base::Task<absl::Status> Charge(size_t bytes) {
-    return memory.Charge(services->statement_room, bytes, routing.deadline);
+    return memory.Charge(services->statement_pool, bytes, routing.deadline);
   }
 };
 

@@ -281,7 +281,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     if (IsTraced(shard, options.tracing)) trace = BeginTrace(options, "Execute CQL3 query", query);
     Request request;
     absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, options.keyspace, state);
-    if (plan.ok() && !request.memory.TryCharge(shard.services.statement_room, (*plan)->bytes()))
+    if (plan.ok() && !request.memory.TryCharge(shard.services.statement_pool, (*plan)->bytes()))
       plan = co_await WaitAndPlanAgain(shard, *std::move(plan), query, options, state, request);
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     const auto audit = StatementAudit::Begin(deps_.audit, options);
@@ -480,7 +480,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     return plan;
   }
 
-  // There is no room for `plan`. It is dropped, so that a request that waits holds no more than its text.
+  // The pool is too full for `plan`. It is dropped, so that a request that waits holds no more than its text.
   base::Task<absl::StatusOr<PlanPtr>> WaitAndPlanAgain(Shard& shard, PlanPtr plan,
                                                        std::string_view text,
                                                        const QueryOptions& options,
@@ -489,7 +489,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     const size_t bytes = plan->bytes();
     plan.reset();
     THOLOS_CO_RETURN_IF_ERROR(
-        co_await request.memory.Charge(shard.services.statement_room, bytes, options.deadline));
+        co_await request.memory.Charge(shard.services.statement_pool, bytes, options.deadline));
     co_return MakePlan(shard, text, options.keyspace, state);
   }
 
@@ -634,7 +634,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
               ? MakePlan(shard, std::get<0>(item.statement), options.keyspace, request.state)
               : FindPlan(shard, std::get<1>(item.statement), item.parameters_id, request.state);
       if (plan.ok() && item.statement.index() == 0 &&
-          !request.memory.TryCharge(shard.services.statement_room, (*plan)->bytes())) {
+          !request.memory.TryCharge(shard.services.statement_pool, (*plan)->bytes())) {
         plan = co_await WaitAndPlanAgain(shard, *std::move(plan), std::get<0>(item.statement),
                                          options, request.state, request);
       }

@@ -77,7 +77,7 @@ struct QueryProcessorDeps {
   base::SeededBugs faults = {};
   std::vector<RunningStatements*> running = {};  // by shard; empty: statements are not listed
   StatementCanceller cancel = nullptr;
-  size_t statement_room_bytes = kStatementRoomBytesMax;  // Of each shard (statement_memory.h).
+  size_t statement_pool_bytes = kStatementPoolBytesMax;  // Of each shard (statement_memory.h).
 };
 
 // The real QueryProcessor, with what the node and Watch need of it.

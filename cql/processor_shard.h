@@ -58,7 +58,7 @@ struct ProcessorShard {
                  deps.clients,
                  deps.random.Stream(base::StrCat("cql-", index)),
                  base::SecureUuids(deps.random),
-                 GrowingRoom(deps.statement_room_bytes)},
+                 MemoryPool(deps.statement_pool_bytes)},
         plans(deps.limits.prepared_plan_bytes_max),
         state(deps.state),
         point_writer(services, deps.executor, deps.partition_write_rate),

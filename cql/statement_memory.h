@@ -8,20 +8,20 @@
 #include <memory>
 
 #include "absl/status/status.h"
-#include "cql/growing_room.h"
+#include "cql/memory_pool.h"
 
 namespace tholos::cql {
 
 // Confined to the shard of its request.
 class StatementMemory {
  public:
-  // Requests up to this size take no room, because their number is bounded.
+  // Requests up to this size take nothing from the pool, because their number is bounded.
   static constexpr size_t kFreeBytes = 64 << 10;
 
   // Charges so many bytes more, unless it would have to wait.
-  [[nodiscard]] bool TryCharge(GrowingRoom& room, size_t bytes);
+  [[nodiscard]] bool TryCharge(MemoryPool& pool, size_t bytes);
   // Waits if it has to. The error is kOverloaded.
-  base::Task<absl::Status> Charge(GrowingRoom& room, size_t bytes, base::Deadline deadline);
+  base::Task<absl::Status> Charge(MemoryPool& pool, size_t bytes, base::Deadline deadline);
 
  private:
   // What the share must grow by.
@@ -29,7 +29,7 @@ class StatementMemory {
 
   size_t charged_ = 0;
   // Null until the free bytes are used up. The copies of a request, which are its attempts, have one share.
-  std::shared_ptr<GrowingRoom::Share> share_;
+  std::shared_ptr<MemoryPool::Share> share_;
 };
 
 }  // namespace tholos::cql

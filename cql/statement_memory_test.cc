@@ -176,26 +176,26 @@ TEST_F(Expansion, AnErrorInALaterPartitionLeavesTheEarlierOnesAlone) {
   EXPECT_EQ(node_.Rows("SELECT p FROM t WHERE l CONTAINS 2 ALLOW FILTERING").row_count, 99U);
 }
 
-TEST(StatementMemoryTest, OneRequestMayExceedTheRoomAndOnlyASecondOneWaits) {
-  constexpr size_t kRoom = 3 << 20;
+TEST(StatementMemoryTest, OneRequestMayExceedThePoolAndOnlyASecondOneWaits) {
+  constexpr size_t kPool = 3 << 20;
   base::sim::TestWorld world;
-  GrowingRoom room(kRoom);
+  MemoryPool pool(kPool);
   world.Run([&]() -> base::Task<void> {
     StatementMemory older;
     StatementMemory second;
-    EXPECT_TRUE(older.TryCharge(room, kRoom / 10));
+    EXPECT_TRUE(older.TryCharge(pool, kPool / 10));
     {
       StatementMemory large;
       StatementMemory smaller;
-      EXPECT_TRUE(large.TryCharge(room, 10 * kRoom));
-      EXPECT_TRUE(smaller.TryCharge(room, kRoom / 10));
+      EXPECT_TRUE(large.TryCharge(pool, 10 * kPool));
+      EXPECT_TRUE(smaller.TryCharge(pool, kPool / 10));
       const absl::Status refused =
-          co_await second.Charge(room, kRoom, world.clock().Now() + absl::Seconds(1));
+          co_await second.Charge(pool, kPool, world.clock().Now() + absl::Seconds(1));
       EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
     }
-    EXPECT_TRUE(second.TryCharge(room, kRoom));
+    EXPECT_TRUE(second.TryCharge(pool, kPool));
   });
-  EXPECT_EQ(room.held(), 0U);
+  EXPECT_EQ(pool.held(), 0U);
 }
 
 }  // namespace

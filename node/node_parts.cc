@@ -310,7 +310,7 @@ void NodeImpl::BuildQueries() {
        .faults = options_.faults,
        .running = monitor_->running(),
        .cancel = monitor_->canceller(),
-       .statement_room_bytes = static_cast<size_t>(ReadBytesOfShard(cql::kStatementRoomBytesMax))});
+       .statement_pool_bytes = static_cast<size_t>(ReadBytesOfShard(cql::kStatementPoolBytesMax))});
 }
 
 void NodeImpl::BuildWatch() {

@@ -6,7 +6,7 @@
 namespace tholos::cql {
 
 base::Task<absl::Status> UnpagedRoom::Share::Take(size_t bytes, base::Deadline deadline) {
-  if (share_.bytes() + bytes > share_.room().bytes_max()) {
+  if (share_.bytes() + bytes > share_.pool().bytes_max()) {
     co_return base::InvalidRequest(
         base::StrCat("the result has more than ", share_.bytes(),
                      " bytes, too many for one answer (unpaged_bytes_max): set a page size"));

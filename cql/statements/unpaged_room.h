@@ -12,14 +12,14 @@
 #include <cstddef>
 
 #include "absl/status/status.h"
-#include "cql/growing_room.h"
+#include "cql/memory_pool.h"
 
 namespace tholos::cql {
 
 // Confined to its shard.
-class UnpagedRoom : public GrowingRoom {
+class UnpagedRoom : public MemoryPool {
  public:
-  using GrowingRoom::GrowingRoom;
+  using MemoryPool::MemoryPool;
 
   // What one result holds. The destructor gives it back.
   class Share {
@@ -31,7 +31,7 @@ class UnpagedRoom : public GrowingRoom {
     base::Task<absl::Status> Take(size_t bytes, base::Deadline deadline);
 
    private:
-    GrowingRoom::Share share_;
+    MemoryPool::Share share_;
   };
 };
 

@@ -1,7 +1,7 @@
-// GrowingRoom: a shard's memory for work whose size shows only while it is done.
+// MemoryPool: a shard's memory for work whose size shows only while it is done.
 //
-// Each piece of work takes room as it grows. Where there is none it waits until others have ended, but the oldest always goes on, so
-// they cannot wait for each other for ever. Together they hold at most the room's bytes and the largest piece. Other roles have the
+// Each piece of work takes bytes as it grows. If too few are free it waits until others have ended, but the oldest always goes on, so
+// they cannot wait for each other for ever. Together they hold at most the pool's bytes and the largest piece. Other roles have the
 // reserve of base/async/holdings.h.
 #pragma once
 
@@ -16,16 +16,16 @@
 namespace tholos::cql {
 
 // Confined to its shard.
-class GrowingRoom {
+class MemoryPool {
  public:
-  explicit GrowingRoom(size_t bytes_max) : bytes_max_(bytes_max) {}
-  GrowingRoom(const GrowingRoom&) = delete;
+  explicit MemoryPool(size_t bytes_max) : bytes_max_(bytes_max) {}
+  MemoryPool(const MemoryPool&) = delete;
 
   // What one piece of work holds. The destructor gives it back.
   class Share {
    public:
-    explicit Share(GrowingRoom& room)
-        : room_(room), place_(room.shares_.insert(room.shares_.end(), this)) {}
+    explicit Share(MemoryPool& pool)
+        : pool_(pool), place_(pool.shares_.insert(pool.shares_.end(), this)) {}
     Share(const Share&) = delete;
     ~Share();
 
@@ -35,10 +35,10 @@ class GrowingRoom {
     base::Task<bool> TakeUntil(size_t bytes, base::Deadline deadline);
 
     size_t bytes() const { return bytes_; }
-    const GrowingRoom& room() const { return room_; }
+    const MemoryPool& pool() const { return pool_; }
 
    private:
-    GrowingRoom& room_;
+    MemoryPool& pool_;
     const std::list<Share*>::iterator place_;
     size_t bytes_ = 0;
     const base::Account account_ = base::CurrentOwner().account();
