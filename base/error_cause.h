@@ -13,7 +13,8 @@ enum class ErrorCause : char {
   kStopping = 1,
   kBatchTooLarge = 2,
   kRequestId = 3,
-  kApplied = 4
+  kApplied = 4,
+  kRateLimit = 5,  // RequestError::write tells which limit.
 };
 
 inline constexpr char kErrorCausePayload[] = "tholos/error-cause";

@@ -312,10 +312,10 @@ void Call::OnFailure(const Failure& failure) {
   }
   if (decision.next == Next::kPrepare) return PrepareAgain(failure.status);
   if (decision.next == Next::kFail) return Fail(failure.status);
+  if (decision.next != Next::kLater) tried_.push_back(target_->connection);
+  pinned_.reset();
   if (request_.persists && decision.charged) {
     owes_budget_ = true;
-    tried_.push_back(target_->connection);
-    pinned_.reset();
     // The last try comes shortly before the deadline.
     const absl::Duration spare =
         request_.deadline - context_.timers.Now() - absl::Milliseconds(500);
@@ -327,9 +327,7 @@ void Call::OnFailure(const Failure& failure) {
   if (exhausted && !request_.persists) return Fail(failure.status);
   // Nodes that were not reached are no tries: they leave themselves out.
   if (preparing && failure.sent) ++tries_;
-  tried_.push_back(target_->connection);
-  pinned_.reset();
-  decision.next == Next::kOtherLater || exhausted ? Later() : Step();
+  decision.next != Next::kOther || exhausted ? Later() : Step();
 }
 
 void Call::PrepareAgain(const absl::Status& status) {

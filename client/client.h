@@ -37,6 +37,7 @@
 //   the node is stopping; nothing was applied         always
 //   UNPREPARED                                        always, after preparing, on the same node
 //   UNAVAILABLE, OVERLOADED: nothing was applied      the budget allows; after a pause if OVERLOADED
+//   a partition's rate limit                          the same, but not on another node
 //   a connection that broke: it may have been         it is idempotent (CallOptions)
 //   applied
 //   TIMEOUT, FAILURE, an internal error: the same     it is idempotent, and the budget allows

@@ -21,6 +21,9 @@ Decision Decide(const Failure& failure, bool idempotent) {
         // A node that stops refuses all it gets, which would use up the budget while the others have room.
         if (base::CauseOf(failure.status) == base::ErrorCause::kStopping)
           return {Next::kOther, false};
+        // Each node counts for itself, so trying the others would multiply the rate.
+        if (base::CauseOf(failure.status) == base::ErrorCause::kRateLimit)
+          return {Next::kLater, true};
         return {Next::kOtherLater, true};
       case base::RequestErrorKind::kTimeout:
       case base::RequestErrorKind::kFailure:

@@ -23,6 +23,7 @@ enum class Next : uint8_t {
   kPrepare,     // on the same node, then once more
   kOther,       // another node
   kOtherLater,  // another node, after a pause
+  kLater,       // after a pause, without passing over this node
 };
 
 struct Decision {

@@ -130,9 +130,13 @@ absl::Status AdmitPartition(ShardContext& shard, PartitionRates::Kind kind,
   const std::string source = rate == shard.room.partitions.RateOf(kind)
                                  ? base::StrCat("partition_", what, "_per_second")
                                  : data::kRateLimitOption;
-  return base::Overloaded(base::StrCat("a partition of ", schema->QualifiedName(),
-                                       " has more than ", rate, " ", what, " a second (", source,
-                                       ")"));
+  return base::WithCause(
+      base::ErrorCause::kRateLimit,
+      base::MakeRequestError(
+          {.kind = base::RequestErrorKind::kOverloaded,
+           .write = kind == PartitionRates::Kind::kWrite},
+          base::StrCat("a partition of ", schema->QualifiedName(), " has more than ", rate, " ",
+                       what, " a second (", source, ")")));
 }
 
 absl::Status AdmitPlan(ShardContext& shard, ReplicaQueues::Kind kind, base::Deadline deadline,

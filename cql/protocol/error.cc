@@ -135,13 +135,19 @@ void PutError(ErrorCode code, std::string_view message, std::string* out) {
   PutString(out, message);
 }
 
-void PutErrorOf(uint8_t version, const absl::Status& status, std::string* out) {
+void PutErrorOf(uint8_t version, const absl::Status& status, std::string* out,
+                bool knows_rate_limit) {
   const std::string_view message = base::ToStd(status.message());
   // Unlike OVERLOADED, this makes the Java driver try the next node with a statement that is not idempotent.
   if (base::CauseOf(status) == base::ErrorCause::kStopping)
     return PutError(ErrorCode::kIsBootstrapping, message, out);
   if (const auto error = base::GetRequestError(status)) {
-    return Writer(version, message, out).Write(*error);
+    if (base::CauseOf(status) != base::ErrorCause::kRateLimit)
+      return Writer(version, message, out).Write(*error);
+    if (!knows_rate_limit) return PutError(ErrorCode::kConfigError, message, out);
+    PutError(ErrorCode::kRateLimit, message, out);
+    base::PutU8(out, error->write ? 1 : 0);
+    return base::PutU8(out, 1);
   }
   switch (status.code()) {
     case absl::StatusCode::kDataLoss:

@@ -13,6 +13,7 @@
 //   0x2000 syntax error          0x2100 unauthorized       0x2200 invalid    0x2300 config error
 //   0x2400 already exists        <keyspace: [string]><table: [string], empty: the keyspace>
 //   0x2500 unprepared            <id: [short bytes]>
+//   0xF000 rate limit            <write: [byte]><refused by the coordinator: [byte]>        (ScyllaDB's extension)
 //
 // Failures: [int] count; from version 5 on a map: [int] n, n times an address ([byte] size, bytes)
 // and a [short] code. Version 3 has no failures: they go as timeouts, those of functions as invalid.
@@ -47,12 +48,17 @@ enum class ErrorCode : int32_t {
   kConfigError = 0x2300,
   kAlreadyExists = 0x2400,
   kUnprepared = 0x2500,
+  kRateLimit = 0xF000,
 };
+
+// The option of SUPPORTED and STARTUP by which a driver gets kRateLimit. Other drivers get kConfigError, which they do not retry either.
+inline constexpr char kRateLimitExtension[] = "SCYLLA_RATE_LIMIT_ERROR";
 
 // A body of a code that adds nothing.
 void PutError(ErrorCode code, std::string_view message, std::string* out);
 // The body for a status that is not OK: by its request error (base/errors.h); without one,
 // kDataLoss is a protocol error, kUnauthenticated bad credentials, and all else a server error.
-void PutErrorOf(uint8_t version, const absl::Status& status, std::string* out);
+void PutErrorOf(uint8_t version, const absl::Status& status, std::string* out,
+                bool knows_rate_limit = false);
 
 }  // namespace tholos::cql::protocol

@@ -1,4 +1,5 @@
 // Round trips of every message, and the bodies of errors byte by byte.
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/random.h"
 #include "cql/protocol/error.h"
@@ -352,6 +353,21 @@ TEST(ProtocolError, BodiesAreThoseOfTheSpecification) {
   body.clear();
   PutErrorOf(4, absl::UnauthenticatedError("m"), &body);
   EXPECT_EQ(body, Bytes({0, 0, 1, 0, 0, 1, 'm'}));
+}
+
+TEST(ProtocolError, ARateLimitHasScyllasCodeOnlyForDriversThatKnowIt) {
+  const auto body = [](bool write, bool knows_rate_limit) {
+    std::string out;
+    PutErrorOf(4,
+               base::WithCause(base::ErrorCause::kRateLimit,
+                               base::MakeRequestError(
+                                   {.kind = RequestErrorKind::kOverloaded, .write = write}, "m")),
+               &out, knows_rate_limit);
+    return out;
+  };
+  EXPECT_EQ(body(false, true), Bytes({0, 0, 0xF0, 0, 0, 1, 'm', 0, 1}));
+  EXPECT_EQ(body(true, true), Bytes({0, 0, 0xF0, 0, 0, 1, 'm', 1, 1}));
+  EXPECT_EQ(body(true, false), Bytes({0, 0, 0x23, 0, 0, 1, 'm'}));
 }
 
 TEST(ProtocolError, LongMessagesEndBetweenLetters) {

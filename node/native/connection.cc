@@ -319,7 +319,7 @@ void Connection::AnswerError(uint8_t version, int16_t stream, const absl::Status
   if (closed()) return;
   ResponseFrame frame(version, stream, &frames_);
   if (const auto trace = base::GetTracingId(status)) frame.PutTracingId(*trace);
-  cql::protocol::PutErrorOf(version, status, &frames_);
+  cql::protocol::PutErrorOf(version, status, &frames_, knows_rate_limit_);
   frame.Finish(Opcode::kError, segmented_ ? Compression::kNone : compression_);
   ScheduleFlush();
   if (cql::auth::IsLoginEnded(status)) Drain();

@@ -217,6 +217,7 @@ class Connection final : public base::FdHandler {
   cql::protocol::FrameStream stream_;
   State state_ = State::kNew;
   uint8_t version_ = cql::protocol::kVersionMax;  // of answers without a request
+  bool knows_rate_limit_ = false;
   cql::protocol::Compression compression_ = cql::protocol::Compression::kNone;
   std::string keyspace_;  // USE
   cql::auth::Identity identity_;

@@ -5,6 +5,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/strings.h"
+#include "cql/protocol/error.h"
 #include "cql/protocol/response.h"
 #include "cql/protocol/wire.h"
 #include "node/native/connection.h"
@@ -35,6 +36,8 @@ void Connection::OnOptions(const FrameHeader& header) {
   std::map<std::string, std::vector<std::string>> options = {
       {"CQL_VERSION", {std::string(kCqlVersion)}}, {"PROTOCOL_VERSIONS", {"3/v3", "4/v4", "5/v5"}}};
   options["COMPRESSION"] = {"snappy", "lz4"};
+  options[cql::protocol::kRateLimitExtension] = {
+      base::StrCat("ERROR_CODE=", std::to_underlying(cql::protocol::ErrorCode::kRateLimit))};
   // ScyllaDB's shard-awareness extension (base/sharding.h).
   const base::Sharding sharding = server_.deps().executor.sharding();
   options["SCYLLA_SHARD"] = {base::StrCat(server_.shard())};
@@ -82,6 +85,7 @@ void Connection::OnStartup(const FrameHeader& header, cql::protocol::StartupRequ
     compression_ = *compression;
   }
   version_ = header.version;
+  knows_rate_limit_ = request.options.contains(cql::protocol::kRateLimitExtension);
   stream_.SetVersion(version_);
   stream_.SetCompression(compression_);
   server_.CountClient(version_);

@@ -54,6 +54,8 @@ LITERALS = {
 }
 SCHEMA = """
     CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3};
+    CREATE KEYSPACE single WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+    CREATE TABLE single.t (k int PRIMARY KEY, v int) WITH per_partition_rate_limit = {'max_writes_per_second': 10};
     CREATE TABLE k.counts (k int PRIMARY KEY, n counter);
     CREATE TABLE k.lists (k int PRIMARY KEY, l list<int>);
     CREATE TABLE k.claims (k int, round int, PRIMARY KEY (k, round)) WITH cdc = true;
@@ -220,6 +222,18 @@ def test_alter_between_pages(world):
     world.cluster.cql("ALTER TABLE k.altered DROP v")
     for agent in world.agents:
         assert "changed" in agent("next", 30, fails=True)[0], agent.name
+
+
+def test_a_rate_limit_is_waited_out_on_one_node(world):
+    """Each shard counts for itself, so the three nodes together would take all of these writes at once."""
+    def write(agent, key):
+        agent("execute", "UPDATE single.t SET v = 0 WHERE k = ?", -key)
+        began = time.monotonic()
+        for _ in range(30):
+            agent("execute", "UPDATE single.t SET v = 0 WHERE k = ?", key)
+        assert time.monotonic() - began >= 0.5, agent.name
+
+    at_once(write, world.agents, range(1, 4))
 
 
 def test_table_recreated_with_a_type_of_the_same_width(world):

@@ -192,7 +192,7 @@ def test_levels_are_restored_with_the_roles(cluster):
 
 def test_a_rate_limit_holds_for_each_partition_of_its_table(cluster):
     def admitted(statement, table, keys):
-        return sum(not refused(OverloadedErrorMessage, cluster.admin, statement.format(table, key)) for key in keys)
+        return sum(not refused(ConfigurationException, cluster.admin, statement.format(table, key)) for key in keys)
 
     def description():
         return rows(cluster.admin, "DESCRIBE TABLE t.limited")[0].create_statement

@@ -214,7 +214,8 @@ func (r *call) send(ctx context.Context, l *link, message *api.SessionCall) (*ap
 	}
 	message.TimeoutMs = uint32(max((left - min(grace, left/10)).Milliseconds(), 1))
 	answer, failure := l.session(r.token).call(ctx, message, left)
-	if failure != nil {
+	// Each node counts a rate limit for itself, so trying the others would multiply the rate.
+	if failure != nil && failure.Detail.GetCause() != api.ErrorDetail_RATE_LIMIT {
 		r.tried = append(r.tried, l)
 	}
 	return answer, failure

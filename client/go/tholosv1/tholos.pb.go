@@ -304,6 +304,7 @@ const (
 	ErrorDetail_BATCH_TOO_LARGE   ErrorDetail_Cause = 2 // INVALID: smaller batches would be accepted
 	ErrorDetail_REQUEST_ID        ErrorDetail_Cause = 3 // INVALID, UNAVAILABLE, with request_time: without its id the write might be accepted
 	ErrorDetail_APPLIED           ErrorDetail_Cause = 4 // TIMEOUT: an earlier attempt has applied the transaction, and its result is not kept. Do not retry.
+	ErrorDetail_RATE_LIMIT        ErrorDetail_Cause = 5 // OVERLOADED: the partition has had its share. Retry after a pause, and not on another node.
 )
 
 // Enum value maps for ErrorDetail_Cause.
@@ -314,6 +315,7 @@ var (
 		2: "BATCH_TOO_LARGE",
 		3: "REQUEST_ID",
 		4: "APPLIED",
+		5: "RATE_LIMIT",
 	}
 	ErrorDetail_Cause_value = map[string]int32{
 		"CAUSE_UNSPECIFIED": 0,
@@ -321,6 +323,7 @@ var (
 		"BATCH_TOO_LARGE":   2,
 		"REQUEST_ID":        3,
 		"APPLIED":           4,
+		"RATE_LIMIT":        5,
 	}
 )
 
@@ -4309,7 +4312,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12.\n" +
-	"\x06detail\x18\x03 \x01(\v2\x16.tholos.v1.ErrorDetailR\x06detail\"\xde\x06\n" +
+	"\x06detail\x18\x03 \x01(\v2\x16.tholos.v1.ErrorDetailR\x06detail\"\xee\x06\n" +
 	"\vErrorDetail\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.tholos.v1.ErrorDetail.KindR\x04kind\x12\x14\n" +
 	"\x05write\x18\x02 \x01(\bR\x05write\x12 \n" +
@@ -4349,14 +4352,16 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x06CONFIG\x10\n" +
 	"\x12\f\n" +
 	"\bTRUNCATE\x10\v\x12\r\n" +
-	"\tUNCERTAIN\x10\f\"^\n" +
+	"\tUNCERTAIN\x10\f\"n\n" +
 	"\x05Cause\x12\x15\n" +
 	"\x11CAUSE_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bSTOPPING\x10\x01\x12\x13\n" +
 	"\x0fBATCH_TOO_LARGE\x10\x02\x12\x0e\n" +
 	"\n" +
 	"REQUEST_ID\x10\x03\x12\v\n" +
-	"\aAPPLIED\x10\x04\"8\n" +
+	"\aAPPLIED\x10\x04\x12\x0e\n" +
+	"\n" +
+	"RATE_LIMIT\x10\x05\"8\n" +
 	"\x0eReplicaFailure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\"6\n" +

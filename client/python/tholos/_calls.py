@@ -277,8 +277,10 @@ class Call:
             raise
         if not isinstance(outcome, Error) and not outcome.HasField("error"):
             return outcome
-        self._tried.append(node)
         error = outcome if isinstance(outcome, Error) else error_of_answer(outcome.error)
+        # Each node counts a rate limit for itself, so trying the others would multiply the rate.
+        if cause_of(error) != api.ErrorDetail.RATE_LIMIT:
+            self._tried.append(node)
         error.maybe_applied &= request is self.request
         session.refused |= error.code == "UNAUTHENTICATED"
         raise error

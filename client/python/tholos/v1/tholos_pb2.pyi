@@ -216,6 +216,7 @@ class ErrorDetail(_message.Message):
     LINE_FIELD_NUMBER: _ClassVar[int]
     OVERLOADED: ErrorDetail.Kind
     PREPARED_ID_FIELD_NUMBER: _ClassVar[int]
+    RATE_LIMIT: ErrorDetail.Cause
     REASONS_FIELD_NUMBER: _ClassVar[int]
     RECEIVED_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID: ErrorDetail.Cause
