@@ -317,7 +317,10 @@ void NodeImpl::BuildWatch() {
   watch_ = watch::Service::Make(
       {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics, deps_.log,
        deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),
-       std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20),
+       std::bind_front(CommittedEpoch, &cluster_->log()),
+       options_.watch_bytes_max > 0 ? options_.watch_bytes_max
+                                    : std::max<int64_t>(ReadBytesOfShard(64 << 20), 8 << 20),
+       ReadBytesOfShard(watch::kStreamsMax * watch::kStreamBytes) / watch::kStreamBytes,
        [this] { return expiry_clock_.WallSeconds() - repair_->trusted_clock().LeadSeconds(); }});
   stops_.Add(StopStage::kFarewell, [this] { return watch_->StopPublishing(); });
   stops_.Add(StopStage::kServices, [this] { return watch_->Stop(); });

@@ -8,9 +8,7 @@
 namespace tholos::watch {
 namespace {
 
-constexpr size_t kReportOverheadBytes = 256;
-constexpr size_t kReportedBytesMax = 1 << 20;
-constexpr size_t kDeliveredIdsMax = 32 << 10;
+constexpr size_t kDeliveredIdBytes = 32;
 constexpr absl::Duration kDeliveredIdTime = absl::Minutes(1);
 
 }  // namespace
@@ -29,7 +27,7 @@ void Backlog::Add(const ring::NodeId& node, storage::ChangePosition position,
   write.reports.push_back({node, last_order_});
   Reported& reported = by_node_[node];
   reported.positions.emplace_hint(reported.positions.end(), last_order_, position);
-  reported.bytes += write.body.size() + kReportOverheadBytes;
+  reported.bytes += BytesOf(write.body);
 }
 
 bool Backlog::IsLateReport(const Id& id, const ring::NodeId& node) {
@@ -58,7 +56,7 @@ void Backlog::Remove(uint64_t order, bool remember) {
     Reported& reported = by_node_.at(report.node);
     reporters |= BitOf(report.node);
     reported.positions.erase(report.order);
-    reported.bytes -= write.body.size() + kReportOverheadBytes;
+    reported.bytes -= BytesOf(write.body);
     THOLOS_CHECK(reported.positions.empty() == (reported.bytes == 0)) << "bytes of no report";
     if (reported.positions.empty()) by_node_.erase(report.node);
   }
@@ -70,10 +68,10 @@ void Backlog::Remove(uint64_t order, bool remember) {
 }
 
 void Backlog::ForgetOldIds(base::MonotonicTime now) {
-  if (delivered_.size() < kDeliveredIdsMax && now < rotated_ + kDeliveredIdTime) return;
+  const size_t ids_max = bytes_max_ / kDeliveredIdBytes + 1;
+  if (delivered_.size() < ids_max && now < rotated_ + kDeliveredIdTime) return;
   delivered_earlier_ = std::exchange(delivered_, {});
-  if (delivered_earlier_.size() >= kDeliveredIdsMax) delivered_.reserve(kDeliveredIdsMax);
-  if (now >= rotated_ + 2 * kDeliveredIdTime) delivered_earlier_ = {};
+  if (now >= rotated_ + 2 * kDeliveredIdTime) delivered_earlier_ = decltype(delivered_)();
   rotated_ = now;
 }
 
@@ -97,7 +95,7 @@ TokensByNode Backlog::TokensUpTo(uint64_t order) const {
 
 bool Backlog::IsFull(const ring::NodeId& node) const {
   const auto found = by_node_.find(node);
-  return found != by_node_.end() && found->second.bytes > kReportedBytesMax;
+  return found != by_node_.end() && found->second.bytes > bytes_max_;
 }
 
 size_t Backlog::bytes() const {

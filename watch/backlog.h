@@ -18,6 +18,7 @@ namespace tholos::watch {
 
 class Backlog {
  public:
+  static constexpr size_t kBytesMax = 1 << 20;
   using Id = std::pair<uint64_t, uint64_t>;
   struct Write {
     Id id;
@@ -37,12 +38,17 @@ class Backlog {
   // By the order of their first reports.
   using Writes = std::map<uint64_t, Write>;
 
+  // What a report takes in here.
+  static size_t BytesOf(std::string_view body) { return body.size() + 256; }
+  // How much of each replica's reports it holds, and about twice that of remembered ids. It may change at any time.
+  void set_bytes_max(size_t bytes) { bytes_max_ = bytes; }
+
   void Add(const ring::NodeId& node, storage::ChangePosition position,
            const storage::ChangeEntry& entry, bool predates_ring, base::MonotonicTime now);
   // With `remember`, the first reports of other replicas are dropped. A second report of one replica
   // is not: the same write has an effect again after a tombstone was purged, or after a cleanup.
   void Remove(uint64_t order, bool remember);
-  // Ids are remembered for one to two minutes, and at most 65,536 of them.
+  // Ids are remembered for one to two minutes, unless they exceed their bytes.
   void ForgetOldIds(base::MonotonicTime now);
 
   Writes& writes() { return writes_; }
@@ -68,6 +74,7 @@ class Backlog {
   // Nodes that share a bit only cause repeats.
   uint64_t BitOf(const ring::NodeId& node);
 
+  size_t bytes_max_ = kBytesMax;
   Writes writes_;
   absl::flat_hash_map<Id, uint64_t> orders_;
   std::map<ring::NodeId, Reported> by_node_;

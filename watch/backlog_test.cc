@@ -47,5 +47,17 @@ TEST_F(WatchBacklog, IsFullForOneLogAtATime) {
   EXPECT_FALSE(backlog.IsFull(a));
 }
 
+TEST_F(WatchBacklog, ForgetsIdsBeyondItsBytes) {
+  backlog.set_bytes_max(4 << 10);
+  for (uint64_t offset = 0; offset < 10'000; ++offset) {
+    Report(a, offset, std::to_string(offset));
+    DeliverFirst();
+    backlog.ForgetOldIds({});
+  }
+  EXPECT_LE(backlog.bytes(), 16U << 10);
+  Report(b, 1, "9999");
+  EXPECT_TRUE(backlog.empty());
+}
+
 }  // namespace
 }  // namespace tholos::watch

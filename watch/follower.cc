@@ -28,6 +28,7 @@ absl::Status Follower::Advance(ring::ClusterState::Ptr state) {
   const ring::ClusterState::Ptr before = std::exchange(state_, std::move(state));
   if (before == nullptr || before->epoch() != state_->epoch()) FollowRing();
   if (before != nullptr && before->transition().epoch != state_->transition().epoch) PollAll();
+  backlog_.set_bytes_max(hub_.backlog_share());
   backlog_.ForgetOldIds(hub_.context().clock.Now());
   for (const Mailbox::Reply& reply : std::exchange(mailbox_.replies, {}))
     THOLOS_RETURN_IF_ERROR(Take(reply));

@@ -8,13 +8,14 @@
 #include "base/strings.h"
 #include "cql/auth/roles.h"
 #include "rpc/verbs/watch.h"
+#include "watch/backlog.h"
 #include "watch/publisher.h"
 
 namespace tholos::watch {
 namespace {
 
-constexpr size_t kStreamsMax = 100'000;
-constexpr int64_t kHeldBytesMin = 8 << 20;
+// A stream has a share for each replica, and two for its remembered ids.
+constexpr size_t kSharesOfStream = 8;
 // A consumer is slow if it takes less than this in each period.
 constexpr size_t kBytesPerPeriodMin = 2 << 20;
 constexpr absl::Duration kPollTimeout = absl::Seconds(2);
@@ -22,6 +23,16 @@ constexpr absl::Duration kReconnectPause = absl::Milliseconds(250);
 constexpr absl::Duration kSupervisePeriod = absl::Milliseconds(500);
 
 absl::Status NodeStops() { return absl::UnavailableError("the node is stopping"); }
+
+// The follower reports a malformed page.
+size_t BacklogBytesOf(const PollResponse& page) {
+  size_t bytes = 0;
+  for (base::Reader in(page.entries); in.ok() && !in.AtEnd();) {
+    in.Varint();
+    bytes += Backlog::BytesOf(storage::TakeChange(&in).body);
+  }
+  return bytes;
+}
 
 }  // namespace
 
@@ -36,8 +47,10 @@ Hub::Hub(const Context& context, Publisher& publisher)
 
 absl::Status Hub::Add(Mailbox* mailbox, Access access) {
   if (jobs_.stopping()) return NodeStops();
-  if (streams_.size() >= kStreamsMax)
-    return absl::UnavailableError(base::StrCat("a shard serves at most ", kStreamsMax, " watches"));
+  if (std::ssize(streams_) >= context_.streams_max)
+    return absl::UnavailableError(
+        base::StrCat("a shard serves at most ", context_.streams_max, " watches",
+                     context_.streams_max < kStreamsMax ? " with this node's `memory`" : ""));
   auto& shared = accesses_[base::StrCat(access.needs_role, access.who.is_node, access.keyspace, "/",
                                         access.table, "/", access.who.login_granted.value_or(0),
                                         "/", access.who.role)];
@@ -57,6 +70,7 @@ void Hub::Remove(Mailbox* mailbox) {
   if (streams_.erase(mailbox->id) == 0) return;
   open_.Add(-1);
   Hold(mailbox, 0);
+  backlog_bytes_ -= mailbox->backlog_bytes;
   THOLOS_COSTLY_CHECK(!streams_.empty() || held_bytes_ == 0) << held_bytes_ << " bytes of no watch";
   for (const auto& [node, channel] : channels_) {
     if (channel->streams.erase(mailbox->id) > 0) channel->closed.push_back(mailbox->id);
@@ -68,7 +82,17 @@ void Hub::Hold(Mailbox* mailbox, size_t bytes) {
   mailbox->held_since = context_.clock.Now();
 }
 
-size_t Hub::held_bytes_max() const { return std::max(context_.held_bytes_max, kHeldBytesMin); }
+void Hub::CountBacklog(Mailbox* mailbox, size_t bytes) {
+  for (const Mailbox::Reply& reply : mailbox->replies) bytes += reply.bytes;
+  backlog_bytes_ += bytes - std::exchange(mailbox->backlog_bytes, bytes);
+}
+
+size_t Hub::backlog_share() const {
+  const size_t budget = held_bytes_max() / 2;
+  const size_t free = budget - std::min(budget, backlog_bytes_);
+  return std::min(Backlog::kBytesMax,
+                  std::max(free, budget / std::max<size_t>(streams_.size(), 1)) / kSharesOfStream);
+}
 
 bool Hub::is_full() const { return held_bytes_ > held_bytes_max(); }
 
@@ -97,7 +121,10 @@ base::Task<void> Hub::RunPoll(ChannelPtr channel, PollRequest request) {
   request.channel = channel->id;
   Mailbox::Reply reply{channel->node, request.serial, PollResponse()};
   if (channel->status.ok()) {
+    request.bytes_max = backlog_share() / 2;
+    backlog_bytes_ += request.bytes_max;
     reply.response = co_await SendPoll(channel->node, request);
+    backlog_bytes_ -= request.bytes_max;
   } else {
     reply.response = channel->status;
   }
@@ -106,6 +133,9 @@ base::Task<void> Hub::RunPoll(ChannelPtr channel, PollRequest request) {
     channel->closed.push_back(request.stream);
     co_return;
   }
+  if (reply.response.ok()) reply.bytes = BacklogBytesOf(*reply.response);
+  found->second->backlog_bytes += reply.bytes;
+  backlog_bytes_ += reply.bytes;
   found->second->replies.push_back(std::move(reply));
   found->second->changed.Set();
 }

@@ -32,6 +32,7 @@ struct Mailbox {
     ring::NodeId node;
     uint64_t serial = 0;
     absl::StatusOr<PollResponse> response;
+    size_t bytes = 0;  // in a backlog
   };
   uint64_t id = 0;
   std::shared_ptr<Access> access;
@@ -39,6 +40,7 @@ struct Mailbox {
   std::vector<ring::NodeId> notified;  // The stream has to poll these.
   absl::Status ended;
   base::Event changed;
+  size_t backlog_bytes = 0;  // with the replies
   size_t held_bytes = 0;
   base::MonotonicTime held_since;
 
@@ -68,6 +70,11 @@ class Hub {
   uint64_t Poll(const ring::NodeId& node, PollRequest request);
   // If false, the streams that have polled the node are notified when it is back.
   bool IsConnected(const ring::NodeId& node) const;
+
+  // What a stream may now hold of one replica's log. It shrinks as the backlogs fill their half of the budget, but not below
+  // an equal share. A stream can always read one entry.
+  size_t backlog_share() const;
+  void CountBacklog(Mailbox* mailbox, size_t bytes);
 
   // Sets what a stream holds while it waits for its consumer. Above the shard's budget no stream
   // reads, and those that have waited longest are ended.
@@ -100,7 +107,7 @@ class Hub {
   void Supervise(uint64_t& epoch, base::Job& job);
   void CheckAccess(const std::shared_ptr<Access>& access);
   void EndSlowest();
-  size_t held_bytes_max() const;
+  size_t held_bytes_max() const { return context_.held_bytes_max; }
 
   const Context& context_;
   Publisher& publisher_;
@@ -111,6 +118,7 @@ class Hub {
   std::map<std::string, std::weak_ptr<Access>> accesses_;
   std::map<ring::NodeId, ChannelPtr> channels_;
   uint64_t last_number_ = 0;
+  size_t backlog_bytes_ = 0;  // with the replies, and the pages that polls have asked for
   size_t held_bytes_ = 0;
   bool supervising_ = false;
   base::Semaphore reads_{128};

@@ -35,6 +35,7 @@ std::string PollRequest::Encode() const {
   base::PutSignedVarint(&out, tokens.last);
   PutReadFrom(&out, from);
   base::PutVarint(&out, ring_epoch);
+  base::PutVarint(&out, bytes_max);
   return out;
 }
 
@@ -46,7 +47,8 @@ absl::StatusOr<PollRequest> PollRequest::Decode(std::string_view bytes) {
                             base::TakeUuid(&in),
                             {in.SignedVarint(), in.SignedVarint()},
                             TakeReadFrom(&in),
-                            in.Varint()};
+                            in.Varint(),
+                            in.AtEnd() ? UINT64_MAX : in.Varint()};
   if (request.tokens.first > request.tokens.last) in.Fail();
   return Checked(in, request);
 }

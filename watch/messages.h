@@ -22,6 +22,8 @@ struct PollRequest {
   sstable::TokenInterval tokens;
   ReadFrom from;
   uint64_t ring_epoch = 0;
+  // The page ends with the entry that exceeds this, by Backlog::BytesOf. Nodes of 0.6 neither send nor heed it.
+  uint64_t bytes_max = UINT64_MAX;
 
   std::string Encode() const;
   static absl::StatusOr<PollRequest> Decode(std::string_view bytes);

@@ -4,6 +4,7 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "watch/backlog.h"
 
 namespace tholos::watch {
 namespace {
@@ -53,8 +54,10 @@ base::Task<absl::StatusOr<PollResponse>> Publisher::Poll(PollRequest request) {
   const FeedPtr feed = inside ? FeedOf(request.table) : nullptr;
   if (feed == nullptr) co_return absl::NotFoundError("the replica has no change log of the table");
   PollResponse response;
-  const auto add = [&response](uint64_t offset, const storage::ChangeEntry& entry) {
-    if (response.entries.size() >= kPollPageBytes) return false;
+  uint64_t bytes = 0;
+  const auto add = [&](uint64_t offset, const storage::ChangeEntry& entry) {
+    if (response.entries.size() >= kPollPageBytes || bytes > request.bytes_max) return false;
+    bytes += Backlog::BytesOf(entry.body);
     base::PutVarint(&response.entries, offset);
     response.entries.append(entry.encoded);
     return true;

@@ -142,6 +142,7 @@ base::Task<absl::StatusOr<Batch>> LogStream::Next() {
   while (!ended() && changes_.empty()) {
     mailbox_.changed.Reset();
     if (const absl::Status status = co_await Step(); !status.ok()) End(status);
+    hub_.CountBacklog(&mailbox_, follower_->backlog().bytes());
     if (ended() || HasBatch()) break;
     if (wake_at_ > Now()) {
       state_.reset();

@@ -46,6 +46,9 @@ constexpr Setting kSettings[] = {
      [](NodeOptions& o, uint64_t) { o.merged_stream_bytes_min = 0; }},
     {"short_metadata_log", 0.2, [](uint64_t) { return false; },
      [](NodeOptions& o, uint64_t) { o.metadata_entries_kept = 5; }},
+    // A watch then reads its logs a few entries at a time.
+    {"small_watch_memory", 0.25, [](uint64_t) { return false; },
+     [](NodeOptions& o, uint64_t) { o.watch_bytes_max = 64 << 10; }},
     // SimCluster applies it.
     {"uneven_timers", 0.4, [](uint64_t) { return false; }, [](NodeOptions&, uint64_t) {}},
 };
