@@ -128,6 +128,7 @@ tholos_module(cql
     statements/truncate.cc
     statements/unpaged_room.cc
     memory_pool.cc
+    planner.cc
     statement_memory.cc
     statements/update.cc
     statements/user_types.cc

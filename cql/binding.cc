@@ -9,7 +9,9 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/statements/write_plan.h"
 #include "cql/text.h"
+#include "data/types/elements.h"
 
 namespace tholos::cql {
 namespace {
@@ -47,7 +49,110 @@ bool IsNormalIfValid(const data::DataType& type) {
   return type.is_simple() || std::ranges::all_of(type.arguments(), &data::DataType::is_simple);
 }
 
+constexpr size_t kSmallValueBytes = 1 << 10;
+constexpr size_t kLargeValueBytes = 256 << 10;
+constexpr size_t kElementBytes = 96;
+
+constexpr size_t kCopiesOfPlainWrite = 4;
+
+bool IsDecided(const Plan& plan) {
+  return plan.is_transactional() ||
+         (plan.write_plan() != nullptr && !plan.write_plan()->conditions().empty());
+}
+
+// The value may be invalid. DataType::Normalize takes all levels apart, and fills in the fields that are missing.
+size_t BytesToNormalize(const data::DataType& type, std::string_view bytes) {
+  data::ElementReader in(type, bytes);
+  size_t sum = 0;
+  size_t seen = 0;
+  for (; !in.OnlyNullsLeft() && in.Next(); ++seen)
+    sum += kElementBytes +
+           (in.part() && !in.type().is_simple() ? BytesToNormalize(in.type(), *in.part()) : 0);
+  return sum + (in.OnlyNullsLeft() ? (in.count() - seen) * kMissingFieldBytes : 0);
+}
+
+size_t MostFieldsIn(const data::DataType& type) {
+  size_t most = type.arguments().size();
+  for (const data::DataType& argument : type.arguments())
+    most = std::max(most, MostFieldsIn(argument));
+  return most;
+}
+
+size_t BytesOfElements(const data::DataType& type, const BoundValue& bound) {
+  if (type.is_simple() || !bound.value || bound.value->size() < kSmallValueBytes) return 0;
+  const std::string& value = *bound.value;
+  if (bound.is_literal) {
+    const auto count = [&value](char symbol) {
+      return static_cast<size_t>(std::ranges::count(value, symbol));
+    };
+    return (kElementBytes * (count(',') + count(':'))) +
+           (count('{') * MostFieldsIn(type) * kMissingFieldBytes);
+  }
+  if (!IsNormalIfValid(type) &&
+      (type.References(data::TypeId::kSet) || type.References(data::TypeId::kMap)))
+    return BytesToNormalize(type, value);
+  return type.is_collection()
+             ? kElementBytes * std::min(data::ElementReader(type, value).count(), value.size() / 4)
+             : 0;
+}
+
 }  // namespace
+
+BindingBytes BytesToBind(const Plan& plan, const std::vector<BoundValue>& values) {
+  const std::vector<ResultColumn>& parameters = plan.parameters();
+  const auto size_of = [](const BoundValue& bound) {
+    return bound.value ? bound.value->size() : 0;
+  };
+  BindingBytes bytes;
+  for (const BoundValue& bound : values) {
+    if (size_of(bound) >= kLargeValueBytes)
+      bytes.copies +=
+          size_of(bound) * (IsDecided(plan) ? kCopiesOfDecidedWrite : kCopiesOfPlainWrite);
+  }
+  if (values.empty() || values[0].name.empty()) {
+    for (size_t i = 0; i < std::min(values.size(), parameters.size()); ++i)
+      bytes.parts += BytesOfElements(parameters[i].type, values[i]);
+    return bytes;
+  }
+  std::map<std::string_view, std::pair<const BoundValue*, bool>>
+      by_name;  // and whether a marker has taken it
+  for (const BoundValue& bound : values) by_name.try_emplace(bound.name, &bound, false);
+  for (const ResultColumn& parameter : parameters) {
+    const auto found = by_name.find(parameter.name);
+    if (found == by_name.end()) continue;
+    auto& [bound, taken] = found->second;
+    // Only the first marker has its elements counted, which would otherwise take as long as the copies.
+    bytes.parts +=
+        std::exchange(taken, true) ? 3 * size_of(*bound) : BytesOfElements(parameter.type, *bound);
+  }
+  return bytes;
+}
+
+size_t BytesOfKeys(const Plan& plan, const std::vector<BoundValue>& values,
+                   const QueryLimits& limits) {
+  constexpr size_t kKeyOverhead = 256;
+  constexpr size_t kCopiesOfKey = 4;
+  size_t sum = 0;
+  for (const KeyProduct& product : plan.key_products()) {
+    size_t keys = 1;
+    size_t key_bytes = 0;
+    for (const KeyFactor& factor : product) {
+      size_t count = factor.count;
+      size_t bytes = factor.constant_bytes;
+      for (const uint16_t marker : factor.markers) {
+        const data::Value& value = values[marker].value;
+        if (value) bytes += value->size();
+        if (value && marker == factor.list)
+          count = data::ElementReader(plan.parameters()[marker].type, *value).count();
+      }
+      keys = std::min(keys * count, limits.in_product_max);
+      key_bytes += bytes / std::max<size_t>(count, 1);
+    }
+    sum +=
+        (keys * kKeyOverhead) + (kCopiesOfKey * std::min(keys * key_bytes, kExpandedKeyBytesMax));
+  }
+  return sum;
+}
 
 absl::Status BindValues(const std::vector<ResultColumn>& parameters, const QueryLimits& limits,
                         std::vector<BoundValue>* given) {

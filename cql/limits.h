@@ -63,6 +63,14 @@ struct QueryLimits {
 
 // A shard's pool for what large statements build has at most this size.
 inline constexpr size_t kStatementPoolBytesMax = 64 << 20;
+// What one request may build on a node without the setting `memory`.
+inline constexpr size_t kRequestMemoryMax = 1 << 30;
+// An IN list may have this many values, or in_product_max if that is more.
+inline constexpr size_t kInValuesMax = 100'000;
+// How often a write that goes through Paxos is in its coordinator's memory at once.
+inline constexpr size_t kCopiesOfDecidedWrite = 8;
+// A value of a user type is stored with all its fields. So much memory takes each that the client has left out.
+inline constexpr size_t kMissingFieldBytes = 12;
 // The keys that the IN lists of a statement multiply to may have this size.
 inline constexpr size_t kExpandedKeyBytesMax = 32 << 20;
 // So much may IN lists make of a batch, or of a statement's write to one partition. No mutation can be that large.

@@ -227,7 +227,8 @@ TEST(ParserLimits, Words) {
   const auto select = [](size_t words) { return "SELECT a" + Repeat(",a", words / 2); };
   const std::string text = std::string(15 << 20, 'x');
   EXPECT_TRUE(Parse("INSERT INTO t (k) VALUES ('" + text + "')").ok());
-  EXPECT_THAT(Excess(select(kTokensMax)), HasSubstr("more than 2097152 words and symbols"));
+  EXPECT_THAT(Excess(select(ParseOptions().tokens_max)),
+              HasSubstr("more than 2097152 words and symbols"));
 }
 
 TEST(ParserLimits, Operators) {

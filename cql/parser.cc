@@ -11,12 +11,27 @@
 
 namespace tholos::cql {
 
+namespace {
+
+absl::Status CheckLength(std::string_view text, const ParseOptions& options) {
+  if (text.size() <= options.statement_bytes_max) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      absl::StrFormat("%s the statement has %d bytes, the limit is %d", ToString(options.start),
+                      text.size(), options.statement_bytes_max));
+}
+
+}  // namespace
+
+absl::StatusOr<size_t> CountTokens(std::string_view text, const ParseOptions& options) {
+  if (absl::Status length = CheckLength(text, options); !length.ok()) return length;
+  TokenCursor cursor(text, options.start, options.tokens_max);
+  while (!cursor.At(TokenKind::kEnd) && !cursor.At(TokenKind::kInvalid)) cursor.Take();
+  if (!cursor.status().ok()) return cursor.status();
+  return cursor.tokens();
+}
+
 absl::StatusOr<ParsedStatement> Parse(std::string_view text, const ParseOptions& options) {
-  if (text.size() > options.statement_bytes_max) {
-    return absl::ResourceExhaustedError(
-        absl::StrFormat("%s the statement has %d bytes, the limit is %d", ToString(options.start),
-                        text.size(), options.statement_bytes_max));
-  }
+  if (absl::Status length = CheckLength(text, options); !length.ok()) return length;
   StatementParser parser(text, options);
   ParsedStatement parsed;
   if (!parser.ParseAll(&parsed)) return parser.status();

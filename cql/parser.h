@@ -18,7 +18,7 @@
 //   line 1:8 expected a selector, found 'FROM'
 //   line 2:5 unterminated string
 //
-// Time and memory are linear in the number of words and symbols, which is bounded (kTokensMax): a
+// Time and memory are linear in the number of words and symbols, which is bounded (tokens_max): a
 // tree takes up to 90 bytes for each. The stack is bounded by nesting_depth_max. The functions are
 // pure and may run on any thread.
 #pragma once
@@ -36,6 +36,9 @@ namespace tholos::cql {
 struct ParseOptions {
   // Longer statements are refused before they are read.
   size_t statement_bytes_max = size_t{16} << 20;
+
+  // Words and symbols. The default bounds the memory of the tree at some 180 MiB.
+  size_t tokens_max = size_t{1} << 21;
 
   // How deep terms, selectors, types and parentheses may nest in each other: enough for a type of
   // 64 collections, each in a frozen<>, and its values. A level costs the parser less than 1 KiB of
@@ -62,5 +65,7 @@ struct ParsedStatement {
 
 // Parses one statement. It may be followed by semicolons, blanks and comments, by nothing else.
 absl::StatusOr<ParsedStatement> Parse(std::string_view text, const ParseOptions& options = {});
+// The words and symbols before the first lexical error, without a tree. The errors are those of statement_bytes_max and tokens_max.
+absl::StatusOr<size_t> CountTokens(std::string_view text, const ParseOptions& options);
 
 }  // namespace tholos::cql

@@ -19,6 +19,7 @@
 #include "base/seeded_bugs.h"
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
+#include "cql/analysis/key_product.h"
 #include "cql/clients.h"
 #include "cql/effects.h"
 #include "cql/limits.h"
@@ -51,7 +52,7 @@ struct Services {
   const ClientList* clients;  // null: not known
   base::RandomStream random;  // of the shard
   base::SecureUuids uuids;
-  MemoryPool statement_pool;  // For StatementMemory.
+  StatementPools statement_pools;
   TimeUuidSource time_uuids{random};
   UnpagedRoom unpaged_room{limits.unpaged_bytes_max};
   auth::Roles* roles = nullptr;           // set before any plan runs
@@ -122,7 +123,7 @@ struct Request {
   ReadWork work;
   int64_t wall_seconds() const { return now_seconds.value_or(wall_micros / 1'000'000); }
   base::Task<absl::Status> Charge(size_t bytes) {
-    return memory.Charge(services->statement_pool, bytes, routing.deadline);
+    return memory.Charge(services->statement_pools, bytes, routing.deadline);
   }
 };
 
@@ -180,6 +181,9 @@ class Plan {
   using Timeouts = std::vector<std::variant<absl::Duration, size_t>>;
   const Timeouts& timeouts() const { return timeouts_; }
   void set_timeouts(Timeouts timeouts) { timeouts_ = std::move(timeouts); }
+  // Those of its keys that have IN lists.
+  const std::vector<KeyProduct>& key_products() const { return key_products_; }
+  void set_key_products(std::vector<KeyProduct> products) { key_products_ = std::move(products); }
   // About the memory that it holds (AnalysisContext::plan_bytes).
   size_t bytes() const { return bytes_; }
   void set_bytes(size_t bytes) { bytes_ = bytes; }
@@ -194,6 +198,7 @@ class Plan {
 
  private:
   std::string text_;
+  std::vector<KeyProduct> key_products_;
   size_t bytes_ = 0;
   uint64_t fingerprint_ = 0;
   uint64_t statement_hash_ = 0;

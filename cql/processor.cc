@@ -6,51 +6,36 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
-#include "base/checksum.h"
 #include "base/coding.h"
 #include "base/errors.h"
 #include "base/redacted_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/trace.h"
-#include "cql/analysis/context.h"
 #include "cql/analysis/timeout.h"
-#include "cql/analysis/type_revisions.h"
-#include "cql/auth/hide_password.h"
 #include "cql/auth/roles.h"
 #include "cql/binding.h"
-#include "cql/parser.h"
 #include "cql/plan.h"
+#include "cql/planner.h"
 #include "cql/prepared_cache.h"
 #include "cql/processor_shard.h"
 #include "cql/statement_audit.h"
 #include "cql/statements/batch.h"
 #include "cql/statements/point_read.h"
 #include "cql/statements/point_write.h"
-#include "cql/statements/statements.h"
 #include "cql/statistics/shard_statistics.h"
 #include "cql/system/traces.h"
-#include "cql/text.h"
 #include "cql/transaction/derived_id.h"
 #include "cql/watchable.h"
 
 namespace tholos::cql {
 namespace {
 
-// The log of slow requests shows this much of a statement's text.
-constexpr size_t kTextShown = 200;
-
-// Which values a statement takes: of which types, for which columns.
-uint64_t ParametersDigest(const Plan& plan) {
-  std::string text;
-  for (const ResultColumn& parameter : plan.parameters()) {
-    base::PutBytes(&text, parameter.name);
-    parameter.type.AppendTo(&text);
-  }
-  return base::Checksum64(text);
-}
+// PREPARE has no deadline of its own.
+constexpr absl::Duration kPrepareWaitMax = absl::Seconds(10);
 
 bool IsAboutData(const Plan& plan) {
   if (plan.needs().all.empty()) return false;  // It reads a table that drivers need.
@@ -58,14 +43,15 @@ bool IsAboutData(const Plan& plan) {
          plan.kind() == "transaction";
 }
 
-absl::Status Unprepared(const PreparedId& id) {
-  return base::MakeRequestError({.kind = base::RequestErrorKind::kUnprepared, .name = id},
-                                "the prepared statement is not known here: prepare it again");
-}
-
 absl::Status ReserveRows(ResultReceiver* receiver, const QueryResult& result) {
   const auto* rows = std::get_if<RowsResult>(&result.result);
   return rows == nullptr ? absl::OkStatus() : ReserveResult(receiver, rows->rows.size());
+}
+
+base::Task<absl::Status> ChargeBinding(StatementPools& pools, BindingBytes bytes,
+                                       base::Deadline deadline, StatementMemory& memory) {
+  THOLOS_CO_RETURN_IF_ERROR(memory.CheckFits(pools, bytes.parts));
+  co_return co_await memory.Charge(pools, bytes.parts + bytes.copies, deadline);
 }
 
 // Every execution ends here. A statement with an effect has reserved its result before that effect.
@@ -92,7 +78,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
                 .local_node = deps_.local_node,
                 .enforced = deps_.enforce_permissions}) {
     for (int i = 0; i < deps_.executor.shard_count(); ++i) {
-      shards_.push_back(std::make_unique<Shard>(deps_, roles_, classes_, i));
+      shards_.push_back(std::make_unique<Shard>(deps_, roles_, classes_, overdraft_, i));
     }
   }
 
@@ -118,14 +104,17 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) {
-      trace =
-          deps_.coordinator.BeginTrace({.request = "Preparing CQL3 query",
-                                        .client = options.client,
-                                        .parameters = {{"query", std::string(TracedText(query))}},
-                                        .owner = TraceOwnerOf(options.who)});
+      trace = deps_.coordinator.BeginTrace(
+          {.request = "Preparing CQL3 query",
+           .client = options.client,
+           .parameters = {{"query", std::string(TracedText(query, deps_.limits))}},
+           .owner = TraceOwnerOf(options.who)});
     }
     std::string type_revisions;
-    absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, keyspace, state, &type_revisions);
+    absl::StatusOr<PlanPtr> plan = co_await MakePlan(
+        deps_, shard,
+        {query, keyspace, state, deps_.clock.Now() + kPrepareWaitMax, &type_revisions},
+        options.memory);
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     keyspace = (*plan)->session_keyspace();
     PreparedStatementInfo info;
@@ -141,7 +130,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
         !std::ranges::count(markers, KeyMarkers::value_type())) {
       for (const auto& marker : markers) info.partition_key_indexes.push_back(*marker);
     }
-    KeepPlan(shard, info.id, *plan, *state);
+    KeepPlan(deps_, shard, info.id, *plan, *state);
     texts_.Put(info.id, {std::move(keyspace), std::move(query), info.parameters_id});
     prepared_bytes_.Set(static_cast<int64_t>(texts_.bytes()));
     co_return info;
@@ -150,8 +139,9 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
   // A lightweight transaction goes to its partition five times, so it runs on the shard that has it.
   base::Task<absl::StatusOr<QueryResult>> ExecutePrepared(PreparedId id,
                                                           QueryOptions options) override {
-    const PreparedPlan* known =
-        deps_.partition_write_rate == 0 ? CurrentShard().plans.Find(id) : nullptr;
+    const PreparedPlan* known = deps_.partition_write_rate == 0 && options.memory.is_free()
+                                    ? CurrentShard().plans.Find(id)
+                                    : nullptr;
     if (const auto token =
             known == nullptr ? std::nullopt : TokenOfConditional(*known->plan, options.values)) {
       const int owner = deps_.executor.sharding().ShardOf(*token);
@@ -185,7 +175,10 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       trace = BeginTrace(options, "Execute CQL3 prepared query",
                          text.has_value() ? text->text : std::string());
     }
-    absl::StatusOr<PlanPtr> plan = FindPlan(shard, id, options.parameters_id, state);
+    absl::StatusOr<PlanPtr> plan = FindPlan(shard, id, options.parameters_id, *state);
+    if (plan.ok() && *plan == nullptr)
+      plan = co_await PlanAgain(deps_, texts_, shard, id, options.parameters_id, state,
+                                options.deadline, options.memory);
     if (plan.ok() && options.receiver != nullptr && !(*plan)->result_columns().empty()) {
       if (absl::Status known = options.receiver->CheckColumns((*plan)->shared_result_columns());
           !known.ok())
@@ -196,7 +189,14 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     const auto audit = StatementAudit::Begin(deps_.audit, options);
     const std::string_view role = shard.classes.Of(options.who).role;
     absl::Status status = roles_.Check(options.who, (*plan)->needs());
+    if (const BindingBytes bytes =
+            status.ok() ? BytesToBind(**plan, options.values) : BindingBytes();
+        bytes.parts + bytes.copies > 0)
+      status = co_await ChargeBinding(shard.services.statement_pools, bytes, options.deadline,
+                                      options.memory);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
+    if (status.ok() && !(*plan)->key_products().empty())
+      status = co_await request.Charge(BytesOfKeys(**plan, request.values, deps_.limits));
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
       status = OutcomeOf(request, execution.Outcome(co_await (*plan)->Execute(request)));
@@ -280,14 +280,20 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) trace = BeginTrace(options, "Execute CQL3 query", query);
     Request request;
-    absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, options.keyspace, state);
-    if (plan.ok() && !request.memory.TryCharge(shard.services.statement_pool, (*plan)->bytes()))
-      plan = co_await WaitAndPlanAgain(shard, *std::move(plan), query, options, state, request);
+    const absl::StatusOr<PlanPtr> plan = co_await MakePlan(
+        deps_, shard, {query, options.keyspace, state, options.deadline}, options.memory);
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     const auto audit = StatementAudit::Begin(deps_.audit, options);
     const std::string_view role = shard.classes.Of(options.who).role;
     absl::Status status = roles_.Check(options.who, (*plan)->needs());
+    if (const BindingBytes bytes =
+            status.ok() ? BytesToBind(**plan, options.values) : BindingBytes();
+        bytes.parts + bytes.copies > 0)
+      status = co_await ChargeBinding(shard.services.statement_pools, bytes, options.deadline,
+                                      options.memory);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
+    if (status.ok() && !(*plan)->key_products().empty())
+      status = co_await request.Charge(BytesOfKeys(**plan, request.values, deps_.limits));
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
       status = OutcomeOf(request, execution.Outcome(co_await (*plan)->Execute(request)));
@@ -336,18 +342,34 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
                                                        QueryOptions options) override {
     Shard& shard = CurrentShard();
     const ring::ClusterState::Ptr state = shard.State();
-    THOLOS_CO_ASSIGN_OR_RETURN(const PlanPtr plan, MakePlan(shard, query, options.keyspace, state));
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const PlanPtr plan,
+        co_await MakePlan(deps_, shard, {query, options.keyspace, state, options.deadline},
+                          options.memory));
     const auto* select = plan->point_read() == nullptr ? dynamic_cast<const SelectPlan*>(plan.get())
                                                        : &plan->point_read()->general();
     if (select == nullptr) co_return base::InvalidRequest("Watch takes a SELECT statement");
     Request request;
     const auto audit = StatementAudit::Begin(deps_.audit, options);
     absl::Status status = roles_.Check(options.who, plan->needs());
+    if (status.ok())
+      status =
+          co_await ChargeBinding(shard.services.statement_pools, BytesToBind(*plan, options.values),
+                                 options.deadline, options.memory);
     if (status.ok()) status = Bind(shard, *plan, state, options, nullptr, &request);
     if (audit != nullptr) audit->End(*plan, "WATCH " + query, status);
     if (!status.ok()) co_return status;
     co_return select->Watched(request);
   }
+
+  base::Task<absl::StatusOr<StatementMemory>> Reserve(size_t bytes,
+                                                      base::Deadline deadline) override {
+    StatementMemory memory;
+    THOLOS_CO_RETURN_IF_ERROR(co_await ChargeBinding(CurrentShard().services.statement_pools,
+                                                     {.parts = bytes}, deadline, memory));
+    co_return memory;
+  }
+  size_t reserved_bytes_max() const override { return overdraft_.bytes_max; }
 
   void SetLimitsOfShard(const QueryLimits& limits) override {
     CurrentShard().services.limits = limits;
@@ -436,93 +458,12 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     return text.has_value() ? text->text : "(evicted prepared statement)";
   }
 
-  absl::StatusOr<ParsedStatement> ParseWithinLimits(std::string_view text) const {
-    ParseOptions options;
-    options.statement_bytes_max = deps_.limits.statement_bytes_max;
-    options.nesting_depth_max = deps_.limits.nesting_depth_max;
-    return Parse(text, options);
-  }
-
-  // In a statement with a syntax error, any quoted text may be a password.
-  std::string_view TracedText(std::string_view text) const {
-    return HidePassword(ParseWithinLimits(text).ok() ? text
-                                                     : text.substr(0, text.find_first_of("'\"$")));
-  }
-
-  // Text to plan.
-  absl::StatusOr<PlanPtr> MakePlan(Shard& shard, std::string_view text, std::string_view keyspace,
-                                   const ring::ClusterState::Ptr& state,
-                                   std::string* type_revisions = nullptr) const {
-    shard.analyses->Add();
-    absl::StatusOr<ParsedStatement> parsed = ParseWithinLimits(text);
-    if (!parsed.ok()) {
-      const std::string_view message = base::ToStd(parsed.status().message());
-      return absl::IsInvalidArgument(parsed.status()) ? base::SyntaxError(message)
-                                                      : base::InvalidRequest(message);
-    }
-    const std::optional<std::string> own_keyspace = OwnKeyspace(parsed->statement);
-    AnalysisContext context;
-    context.state = state;
-    context.keyspace = own_keyspace.value_or(std::string(keyspace));
-    context.limits = deps_.limits;
-    context.transactions_return_applied = deps_.transactions_return_applied;
-    context.statement_hash =
-        base::Checksum64(text, base::Checksum64(own_keyspace ? std::string_view() : keyspace));
-    context.parameters.resize(parsed->markers.size());
-    context.CountText(text.size(), parsed->tokens);
-    THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, AnalyzeStatement(parsed->statement, &context));
-    plan->set_text(Abbreviate(HidePassword(text), kTextShown));
-    if (!own_keyspace.has_value()) plan->set_session_keyspace(keyspace);
-    if (type_revisions != nullptr) *type_revisions = TypeRevisionsOf(text, context);
-    plan->set_statement_hash(context.statement_hash);
-    if (shard.services.statistics != nullptr)
-      plan->set_fingerprint(ShardStatistics::FingerprintOf(*plan, parsed->fingerprint));
-    return plan;
-  }
-
-  // The pool is too full for `plan`. It is dropped, so that a request that waits holds no more than its text.
-  base::Task<absl::StatusOr<PlanPtr>> WaitAndPlanAgain(Shard& shard, PlanPtr plan,
-                                                       std::string_view text,
-                                                       const QueryOptions& options,
-                                                       ring::ClusterState::Ptr state,
-                                                       Request& request) const {
-    const size_t bytes = plan->bytes();
-    plan.reset();
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await request.memory.Charge(shard.services.statement_pool, bytes, options.deadline));
-    co_return MakePlan(shard, text, options.keyspace, state);
-  }
-
-  // One plan may exceed the cache. Otherwise each of its executions would make a copy.
-  void KeepPlan(Shard& shard, const PreparedId& id, const PlanPtr& plan,
-                const ring::ClusterState& state) const {
-    shard.plans.Put(id, {plan, state.schema_ptr()},
-                    std::min(plan->bytes(), deps_.limits.prepared_plan_bytes_max / 3 * 2));
-  }
-
-  absl::StatusOr<PlanPtr> FindPlan(Shard& shard, const PreparedId& id, uint64_t parameters_id,
-                                   const ring::ClusterState::Ptr& state) {
-    const PreparedPlan* known = shard.plans.Find(id);
-    if (known != nullptr && known->schema.get() == &state->schema()) {
-      if (parameters_id != 0 && parameters_id != known->plan->parameters_id())
-        return Unprepared(id);
-      return known->plan;
-    }
-    const std::optional<PreparedText> text = texts_.Find(id);
-    if (!text || (parameters_id != 0 && parameters_id != text->parameters)) return Unprepared(id);
-    THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, MakePlan(shard, text->text, text->keyspace, state));
-    if (ParametersDigest(*plan) != text->parameters) return Unprepared(id);
-    plan->set_parameters_id(text->parameters);
-    KeepPlan(shard, id, plan, *state);
-    return plan;
-  }
-
   coordinator::TraceHandle BeginTrace(const QueryOptions& options, std::string request,
                                       const std::string& text) const {
     coordinator::TraceRequest traced{.request = std::move(request),
                                      .client = options.client,
                                      .owner = TraceOwnerOf(options.who)};
-    if (!text.empty()) traced.parameters["query"] = TracedText(text);
+    if (!text.empty()) traced.parameters["query"] = TracedText(text, deps_.limits);
     traced.parameters["consistency_level"] =
         std::string(coordinator::ConsistencyName(options.consistency));
     traced.parameters["page_size"] = base::StrCat(options.page_size);
@@ -533,6 +474,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
   absl::Status Begin(QueryOptions& options, coordinator::TraceHandle trace,
                      Request* request) const {
     request->who = std::move(options.who);
+    request->memory = std::move(options.memory);
     request->routing.consistency = options.consistency;
     request->serial_consistency = options.serial_consistency;
     request->routing.deadline = options.deadline;
@@ -628,21 +570,34 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     }
     request.one_timestamp = true;
     plans.reserve(items.size());
+    absl::flat_hash_map<std::string_view, PlanPtr> of_text;
+    BindingBytes binding;
     for (const BatchItem& item : items) {
-      absl::StatusOr<PlanPtr> plan =
-          item.statement.index() == 0
-              ? MakePlan(shard, std::get<0>(item.statement), options.keyspace, request.state)
-              : FindPlan(shard, std::get<1>(item.statement), item.parameters_id, request.state);
-      if (plan.ok() && item.statement.index() == 0 &&
-          !request.memory.TryCharge(shard.services.statement_pool, (*plan)->bytes())) {
-        plan = co_await WaitAndPlanAgain(shard, *std::move(plan), std::get<0>(item.statement),
-                                         options, request.state, request);
+      absl::StatusOr<PlanPtr> plan;
+      if (const std::string* text = std::get_if<0>(&item.statement)) {
+        plan = of_text[*text];
+        if (*plan == nullptr)
+          plan = co_await MakePlan(deps_, shard,
+                                   {*text, options.keyspace, request.state, options.deadline},
+                                   request.memory);
+        if (plan.ok()) of_text[*text] = *plan;
+      } else {
+        const PreparedId& id = std::get<1>(item.statement);
+        plan = FindPlan(shard, id, item.parameters_id, *request.state);
+        if (plan.ok() && *plan == nullptr)
+          plan = co_await PlanAgain(deps_, texts_, shard, id, item.parameters_id, request.state,
+                                    options.deadline, request.memory);
       }
       if (!plan.ok()) co_return plan.status();
+      const BindingBytes bytes = BytesToBind(**plan, item.values);
+      binding = {binding.parts + bytes.parts, binding.copies + bytes.copies};
       plans.push_back(*std::move(plan));
       if (plans.size() % BatchWrite::kStatementsBetweenChecks == 0) co_await base::YieldIfDue();
       THOLOS_CO_RETURN_IF_ERROR(roles_.Check(request.who, plans.back()->needs()));
     }
+    if (binding.parts + binding.copies > 0)
+      THOLOS_CO_RETURN_IF_ERROR(co_await ChargeBinding(shard.services.statement_pools, binding,
+                                                       options.deadline, request.memory));
     // The first one names the batch.
     if (!plans.empty()) request.routing.statement = plans.front()->text();
     THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<ConditionalAnswer> answer,
@@ -666,6 +621,9 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       request.values = std::move(items[i].values);
       THOLOS_CO_RETURN_IF_ERROR(BindValues(plans[i]->parameters(), deps_.limits, &request.values));
       THOLOS_CO_RETURN_IF_ERROR(timeout.Apply(*plans[i], &request));
+      if (!plans[i]->key_products().empty())
+        THOLOS_CO_RETURN_IF_ERROR(
+            co_await request.Charge(BytesOfKeys(*plans[i], request.values, deps_.limits)));
       THOLOS_CO_RETURN_IF_ERROR(co_await write.Add(*plans[i], request));
     }
     co_return co_await write.Write(request);
@@ -673,6 +631,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
 
   const QueryProcessorDeps deps_;
   const Request no_reads_ = {};
+  Overdraft overdraft_{deps_.request_memory_max, deps_.metrics};
   PreparedTexts texts_;
   base::Gauge& prepared_bytes_;
   auth::Roles roles_;

@@ -78,6 +78,7 @@ struct QueryProcessorDeps {
   std::vector<RunningStatements*> running = {};  // by shard; empty: statements are not listed
   StatementCanceller cancel = nullptr;
   size_t statement_pool_bytes = kStatementPoolBytesMax;  // Of each shard (statement_memory.h).
+  size_t request_memory_max = kRequestMemoryMax;         // Overdraft::bytes_max
 };
 
 // The real QueryProcessor, with what the node and Watch need of it.

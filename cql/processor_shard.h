@@ -1,6 +1,7 @@
-// What each shard of the query processor has of its own. Internal to processor.cc.
+// What each shard of the query processor has of its own. Internal to processor.cc and planner.cc.
 #pragma once
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,7 +49,7 @@ struct ProcessorShard {
                                                 "cancel"};
 
   ProcessorShard(const QueryProcessorDeps& deps, auth::Roles& roles, RoleClasses& all_classes,
-                 int index)
+                 Overdraft& overdraft, int index)
       : services{deps.clock,
                  deps.coordinator,
                  deps.schema,
@@ -58,7 +59,7 @@ struct ProcessorShard {
                  deps.clients,
                  deps.random.Stream(base::StrCat("cql-", index)),
                  base::SecureUuids(deps.random),
-                 MemoryPool(deps.statement_pool_bytes)},
+                 {MemoryPool(deps.statement_pool_bytes), overdraft}},
         plans(deps.limits.prepared_plan_bytes_max),
         state(deps.state),
         point_writer(services, deps.executor, deps.partition_write_rate),
@@ -122,6 +123,8 @@ struct ProcessorShard {
 
   Services services;
   PreparedPlans plans;
+  std::set<PreparedId> being_planned;  // because `plans` lacks them
+  base::Event planned;
   ring::ClusterStateCache state;
   PointReadBuffers point_buffers;
   RowsResult point_result;

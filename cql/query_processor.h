@@ -22,6 +22,7 @@
 #include "cql/batch_type.h"
 #include "cql/given_kind.h"
 #include "cql/result_receiver.h"
+#include "cql/statement_memory.h"
 #include "data/read.h"
 #include "data/types/data_type.h"
 
@@ -81,7 +82,8 @@ struct QueryOptions {
   int64_t request_time = 0;  // as in tholos.v1.ExecuteRequest; 0: none
   // Only the rows of these tokens. A statement that does not split by token is kInvalid.
   std::optional<data::TokenRange> tokens = std::nullopt;
-  bool select_only = false;  // Any other statement is kInvalid, and does not run.
+  bool select_only = false;     // Any other statement is kInvalid, and does not run.
+  StatementMemory memory = {};  // from QueryProcessor::Reserve, if the front end has called it
 };
 
 struct VoidResult {};
@@ -147,6 +149,7 @@ struct PrepareOptions {
   bool tracing = false;
   std::string client = {};  // the client's address, for the trace
   auth::Identity who = {};
+  StatementMemory memory = {};  // of the request that this is a part of
 };
 
 struct PreparedStatementInfo {
@@ -193,6 +196,14 @@ class QueryProcessor {
   virtual base::Task<absl::StatusOr<QueryResult>> ExecuteBatch(BatchType type,
                                                                std::vector<BatchItem> items,
                                                                QueryOptions options) = 0;
+  // Opens the account of a large request before a front end decodes it into so many bytes. Errors as of StatementMemory.
+  virtual base::Task<absl::StatusOr<StatementMemory>> Reserve(size_t /*bytes*/,
+                                                              base::Deadline /*deadline*/) {
+    co_return StatementMemory();
+  }
+  // A front end stops counting here, because Reserve refuses more.
+  virtual size_t reserved_bytes_max() const { return SIZE_MAX; }
+
   // For whom a front end works when it serves `who`, by its service level.
   virtual base::WorkOwner OwnerOf(const auth::Identity& who) {
     return base::WorkOwner::OfRole(who.role);

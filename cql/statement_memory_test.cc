@@ -176,26 +176,55 @@ TEST_F(Expansion, AnErrorInALaterPartitionLeavesTheEarlierOnesAlone) {
   EXPECT_EQ(node_.Rows("SELECT p FROM t WHERE l CONTAINS 2 ALLOW FILTERING").row_count, 99U);
 }
 
-TEST(StatementMemoryTest, OneRequestMayExceedThePoolAndOnlyASecondOneWaits) {
-  constexpr size_t kPool = 3 << 20;
-  base::sim::TestWorld world;
-  MemoryPool pool(kPool);
-  world.Run([&]() -> base::Task<void> {
+class Accounts : public testing::Test {
+ protected:
+  static constexpr size_t kPool = 3 << 20;
+  base::Deadline Soon() { return world_.clock().Now() + absl::Seconds(1); }
+
+  base::sim::TestWorld world_;
+  base::Metrics metrics_;
+  Overdraft node_{10 * kPool, metrics_};
+  StatementPools one_{MemoryPool(kPool), node_};
+  StatementPools other_{MemoryPool(kPool), node_};
+};
+
+TEST_F(Accounts, OneRequestMayExceedThePoolAndOnlyASecondOneWaits) {
+  world_.Run([&]() -> base::Task<void> {
     StatementMemory older;
     StatementMemory second;
-    EXPECT_TRUE(older.TryCharge(pool, kPool / 10));
+    EXPECT_TRUE(older.TryCharge(one_, kPool / 10));
     {
       StatementMemory large;
       StatementMemory smaller;
-      EXPECT_TRUE(large.TryCharge(pool, 10 * kPool));
-      EXPECT_TRUE(smaller.TryCharge(pool, kPool / 10));
-      const absl::Status refused =
-          co_await second.Charge(pool, kPool, world.clock().Now() + absl::Seconds(1));
+      EXPECT_TRUE(large.TryCharge(one_, 100 * kPool));
+      EXPECT_TRUE(smaller.TryCharge(one_, kPool / 10));
+      const absl::Status refused = co_await second.Charge(one_, kPool, Soon());
       EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
     }
-    EXPECT_TRUE(second.TryCharge(pool, kPool));
+    EXPECT_TRUE(second.TryCharge(one_, kPool));
   });
-  EXPECT_EQ(pool.held(), 0U);
+  EXPECT_EQ(one_.shard.held() + node_.bytes, 0U);
+}
+
+TEST_F(Accounts, ShardsShareTheOverdraft) {
+  world_.Run([&]() -> base::Task<void> {
+    StatementMemory second;
+    {
+      StatementMemory first;
+      EXPECT_TRUE(first.TryCharge(one_, 8 * kPool));
+      EXPECT_THAT(first.CheckFits(one_, 3 * kPool).message(),
+                  HasSubstr("needs over 33 MiB of memory, the limit is 30 MiB"));
+      const base::Deadline deadline = Soon();
+      EXPECT_TRUE(absl::IsResourceExhausted(co_await second.Charge(other_, 8 * kPool, deadline)));
+      EXPECT_GT(world_.clock().Now() + absl::Milliseconds(10), deadline);
+      // Now that it has overdrawn, it does not wait.
+      EXPECT_TRUE(second.TryCharge(other_, kPool));
+      EXPECT_TRUE(absl::IsResourceExhausted(co_await second.Charge(other_, 8 * kPool, Soon())));
+      EXPECT_LE(world_.clock().Now(), deadline);
+    }
+    EXPECT_TRUE(second.TryCharge(other_, 8 * kPool));
+  });
+  EXPECT_EQ(other_.shard.held() + node_.bytes, 0U);
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ namespace tholos::cql {
 class StatementParser : private TokenCursor {
  public:
   StatementParser(std::string_view text, const ParseOptions& options)
-      : TokenCursor(text, options.start), options_(options) {}
+      : TokenCursor(text, options.start, options.tokens_max), options_(options) {}
 
   // The whole text. Once.
   bool ParseAll(ParsedStatement* out);

@@ -9,7 +9,8 @@
 
 namespace tholos::cql {
 
-TokenCursor::TokenCursor(std::string_view text, Position start) : lexer_(text, start) {
+TokenCursor::TokenCursor(std::string_view text, Position start, size_t tokens_max)
+    : lexer_(text, start), tokens_max_(tokens_max) {
   for (size_t i = 0; i < window_.size(); ++i) Take();
 }
 
@@ -26,9 +27,9 @@ void TokenCursor::Advance(Token* last) {
   *last = lexer_.Next();
   fingerprint_ = AddToFingerprint(fingerprint_, *last);
   if (last->kind == TokenKind::kInvalid) lexical_error_ = lexer_.error();
-  if (last->kind == TokenKind::kEnd || ++tokens_ <= kTokensMax) return;
+  if (last->kind == TokenKind::kEnd || ++tokens_ <= tokens_max_) return;
   last->kind = TokenKind::kInvalid;
-  Exceeded(last->position, base::StrCat("the statement has more than ", kTokensMax,
+  Exceeded(last->position, base::StrCat("the statement has more than ", tokens_max_,
                                         " words and symbols, which is the limit"));
 }
 

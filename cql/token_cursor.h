@@ -23,13 +23,10 @@
 
 namespace tholos::cql {
 
-// Words and symbols of a statement: bounds the memory of its tree at some 180 MiB.
-inline constexpr size_t kTokensMax = size_t{1} << 21;
-
 class TokenCursor {
  public:
   // `text` has to outlive the cursor.
-  TokenCursor(std::string_view text, Position start);
+  TokenCursor(std::string_view text, Position start, size_t tokens_max);
 
   // The token `ahead` of the current one, ahead <= kLookaheadMax.
   static constexpr size_t kLookaheadMax = 5;
@@ -88,6 +85,7 @@ class TokenCursor {
   std::string Found() const;
 
   Lexer lexer_;
+  size_t tokens_max_;
   size_t tokens_ = 0;
   uint64_t fingerprint_ = 0;
   // The lexer is ahead of the current token; what it says of an invalid one is copied with it. One

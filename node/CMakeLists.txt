@@ -74,6 +74,7 @@ add_library(tholos_server STATIC
   grpc/convert.cc
   grpc/plain_request.cc
   grpc/proto_wire.cc
+  grpc/request_size.cc
   grpc/response_writer.cc
   grpc/standard_services.cc
   grpc/statement.cc

@@ -60,6 +60,8 @@ struct NodeOptions : Settings {
   std::function<void(const absl::Status&)> on_fatal_error;
   // What the reads that this node coordinates may hold on all shards, and its answers to peers as well. 0: the defaults.
   uint64_t read_bytes_max = 0;
+  uint64_t request_memory_max =
+      0;  // what one request may build (cql/statement_memory.h). 0: the default
   int64_t watch_bytes_max = 0;      // what the watches of a shard may hold. 0: as much as its reads
   bool keeps_reserve_file = false;  // storage/disk/disk_budget.h
   uint64_t metadata_entries_kept = 1000;  // of the metadata log, behind its snapshot

@@ -310,7 +310,9 @@ void NodeImpl::BuildQueries() {
        .faults = options_.faults,
        .running = monitor_->running(),
        .cancel = monitor_->canceller(),
-       .statement_pool_bytes = static_cast<size_t>(ReadBytesOfShard(cql::kStatementPoolBytesMax))});
+       .statement_pool_bytes = static_cast<size_t>(ReadBytesOfShard(cql::kStatementPoolBytesMax)),
+       .request_memory_max =
+           options_.request_memory_max > 0 ? options_.request_memory_max : cql::kRequestMemoryMax});
 }
 
 void NodeImpl::BuildWatch() {

@@ -61,6 +61,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.engine.memory_shared = config.memory_shared;
   options.engine.open_sstables_max = DescriptorsForSSTables();
   options.read_bytes_max = config.memory / 8;
+  options.request_memory_max = config.memory / 3;
   options.keeps_reserve_file = true;
   options.access = config.access();
   options.permissions_by_default = HasPermissionsByDefault(config);

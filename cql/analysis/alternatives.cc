@@ -12,6 +12,13 @@ namespace {
 
 using data::DataType;
 
+absl::Status CheckListLength(size_t values, const QueryLimits& limits) {
+  const size_t limit = std::max(kInValuesMax, limits.in_product_max);
+  if (values <= limit) return absl::OkStatus();
+  return base::InvalidRequest(
+      base::StrCat("an IN list has ", values, " values, the limit is ", limit));
+}
+
 }  // namespace
 
 std::string Alternatives::Names() const {
@@ -74,6 +81,8 @@ absl::StatusOr<Alternatives> Alternatives::Analyze(const Relation& relation,
   }
   result.whole_type_ = result.in_parentheses_ ? DataType::Tuple(result.types_) : result.types_[0];
   if (const auto* list = std::get_if<TermList>(&relation.right)) {
+    THOLOS_RETURN_IF_ERROR(CheckListLength(list->terms.size(), context->limits));
+    result.tuples_.reserve(list->terms.size());
     for (const Term& term : list->terms) {
       THOLOS_ASSIGN_OR_RETURN(Tuple tuple, result.AnalyzeTuple(term, context));
       result.tuples_.push_back(std::move(tuple));
@@ -116,6 +125,22 @@ bool Alternatives::is_volatile() const {
   return std::ranges::any_of(tuples_, [](const Tuple& tuple) {
     return std::ranges::any_of(tuple.operands, &Operand::is_volatile);
   });
+}
+
+KeyFactor Alternatives::AsKeyFactor() const {
+  KeyFactor factor{.count = list_ ? 1 : tuples_.size(),
+                   .list = list_ ? list_->marker() : std::nullopt};
+  const auto add = [&factor](const Operand& operand) {
+    if (operand.marker()) factor.markers.push_back(*operand.marker());
+    if (operand.is_constant())
+      factor.constant_bytes += operand.constant_value().value_or("").size();
+  };
+  if (list_) add(*list_);
+  for (const Tuple& tuple : tuples_) {
+    std::ranges::for_each(tuple.operands, add);
+    if (tuple.whole) add(*tuple.whole);
+  }
+  return factor;
 }
 
 std::optional<uint16_t> Alternatives::marker() const {
@@ -178,6 +203,9 @@ absl::StatusOr<std::vector<Alternatives::Values>> Alternatives::Take(Request& re
   if (list_) {
     THOLOS_ASSIGN_OR_RETURN(const std::string list, list_->TakeValue(request, Names()));
     const DataType type = DataType::List(whole_type_, true);
+    const size_t count = data::ElementReader(type, list).count();
+    THOLOS_RETURN_IF_ERROR(CheckListLength(count, request.services->limits));
+    all.reserve(count);
     for (const std::string_view element : data::ElementsOf(type, list)) {
       THOLOS_ASSIGN_OR_RETURN(Values values, Split(element));
       all.push_back(std::move(values));

@@ -39,6 +39,7 @@ class Alternatives {
   }
   // The last of the markers that stand for a whole value of a single column.
   std::optional<uint16_t> LastMarker() const;
+  KeyFactor AsKeyFactor() const;
   bool is_volatile() const;  // as Operand::is_volatile
 
   using Values = std::vector<std::string>;

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "base/errors.h"
 #include "base/strings.h"
+#include "cql/analysis/key_product.h"
 #include "cql/ast.h"
 #include "cql/limits.h"
 #include "cql/query_processor.h"
@@ -32,12 +33,20 @@ struct AnalysisContext {
       nullptr;                  // Only where a transaction may use the rows that it has read.
   bool in_range_bound = false;  // The term stands after <, <=, > or >= in WHERE.
   std::vector<std::variant<absl::Duration, size_t>> timeouts;  // for Plan::timeouts
+  std::vector<KeyProduct> key_products;                        // for Plan::key_products
   bool transactions_return_applied = true;
   // What each marker is bound to, by its own name instead of the marker's.
   std::vector<ResultColumn> receivers;
 
   // An estimate of the plan's memory. cql/statement_memory_test.cc compares it with what each form of statement allocates.
   size_t plan_bytes = 0;
+  // An analysis stops beyond this, and its caller starts again with more memory.
+  size_t plan_bytes_max = SIZE_MAX;
+  absl::Status CheckPlanBytes() const {
+    return plan_bytes <= plan_bytes_max ? absl::OkStatus()
+                                        : absl::ResourceExhaustedError("the plan is too large");
+  }
+  size_t request_memory_max = kRequestMemoryMax;
   void CountText(size_t bytes, size_t tokens) { plan_bytes += 1024 + (3 * bytes) + (128 * tokens); }
   // The columns are those that the statement keeps something of. Its text need not name them.
   void CountSelect(size_t columns) { plan_bytes += 2048 + (768 * columns); }

@@ -111,6 +111,10 @@ class CompositeAnalysis {
       part.name = base::StrCat(receiver_.name, ".", type.field_names[*field]);
       THOLOS_ASSIGN_OR_RETURN(parts_[*field], Operand::Analyze(entry.value, part, context_));
     }
+    const bool is_constant = std::ranges::all_of(parts_, &Operand::is_constant);
+    context_->plan_bytes += (parts_.size() - literal.fields.size()) *
+                            (kMissingFieldBytes + (is_constant ? 0 : sizeof(Operand)));
+    THOLOS_RETURN_IF_ERROR(context_->CheckPlanBytes());
     return Finish(Expression::Kind::kTuple);
   }
 

@@ -89,6 +89,21 @@ bool Restrictions::has_clustering_in() const {
   return !std::ranges::all_of(steps_, &Alternatives::IsOne);
 }
 
+void Restrictions::AddKeyProducts(std::vector<KeyProduct>* products) const {
+  const auto add_product = [products](const std::vector<Alternatives>& factors) {
+    std::ranges::transform(factors, std::back_inserter(products->emplace_back()),
+                           &Alternatives::AsKeyFactor);
+  };
+  if (has_partition_in()) add_product(partition_);
+  if (has_clustering_in() || std::ranges::count(bounds_, Operator::kNotEqual, &Bound::op) > 0) {
+    add_product(steps_);
+    for (const Bound& bound : bounds_) products->back().push_back(bound.values.AsKeyFactor());
+  }
+  for (const Filter& filter : filters_) {
+    if (!filter.part && !filter.values.IsOne()) products->push_back({filter.values.AsKeyFactor()});
+  }
+}
+
 bool Restrictions::fixes_all_clustering() const { return FirstOpenClusteringColumn() == nullptr; }
 
 bool Restrictions::fixes_one_clustering() const {

@@ -117,6 +117,7 @@ class Restrictions {
     std::string index;
     data::IndexTerms terms;
   };
+  void AddKeyProducts(std::vector<KeyProduct>* products) const;
   absl::Status BindPattern(size_t place, bool may_filter, BoundFilter* filter) const;
   absl::StatusOr<std::vector<Values>> ClusteringPrefixes(Request& request) const;
   absl::StatusOr<data::Token> TokenOf(const TokenBound& bound, Request& request) const;

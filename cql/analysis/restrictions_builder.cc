@@ -581,7 +581,9 @@ class RestrictionsBuilder {
 absl::StatusOr<Restrictions> Restrictions::Analyze(const TablePtr& table,
                                                    const std::vector<Relation>& where,
                                                    AnalysisContext* context, bool reads) {
-  return RestrictionsBuilder(table, context, reads).Build(where);
+  absl::StatusOr<Restrictions> result = RestrictionsBuilder(table, context, reads).Build(where);
+  if (result.ok()) result->AddKeyProducts(&context->key_products);
+  return result;
 }
 
 }  // namespace tholos::cql

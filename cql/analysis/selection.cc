@@ -14,11 +14,13 @@ namespace {
 using data::ColumnKind;
 using data::DataType;
 
-// No protocol can carry more. A statement can select one large value thousands of times.
+// A statement can select one large value thousands of times. Every row that can be read fits the first, and no protocol carries more than the second.
+constexpr size_t kResultRowBytesMin = 64 << 20;
 constexpr size_t kResultRowBytesMax = 256 << 20;
 
-absl::Status ResultRowTooLarge() {
-  return base::InvalidRequest("a row of the result has more than 256 MiB: select fewer values");
+absl::Status ResultRowTooLarge(size_t limit) {
+  return base::InvalidRequest(
+      base::StrCat("a row of the result has more than ", limit >> 20, " MiB: select fewer values"));
 }
 
 absl::Status Failed(const absl::Status& status) {
@@ -32,6 +34,8 @@ absl::StatusOr<Selection> Selection::Analyze(const SelectStatement& statement,
                                              const data::TableSchema& table,
                                              AnalysisContext* context) {
   Selection selection;
+  selection.row_bytes_max_ =
+      std::clamp(context->request_memory_max / 4, kResultRowBytesMin, kResultRowBytesMax);
   selection.keyspace_ = table.keyspace;
   selection.table_ = table.name;
   selection.json_ = statement.json;
@@ -126,7 +130,7 @@ absl::Status Selection::AppendRow(Evaluation& evaluation, RowsResult* out) const
   std::string scratch;
   const size_t start = out->rows.size();
   for (const Item& item : items_) {
-    if (out->rows.size() - start > kResultRowBytesMax) return ResultRowTooLarge();
+    if (out->rows.size() - start > row_bytes_max_) return ResultRowTooLarge(row_bytes_max_);
     if (item.selector.column) {
       const std::optional<std::string_view> value =
           item.selector.column->ValueIn(*evaluation.view, &scratch);
@@ -144,7 +148,7 @@ absl::Status Selection::AppendRow(Evaluation& evaluation, RowsResult* out) const
 absl::Status Selection::AppendJson(Evaluation& evaluation, RowsResult* out) const {
   std::string json = "{";
   for (const Item& item : items_) {
-    if (json.size() > kResultRowBytesMax) return ResultRowTooLarge();
+    if (json.size() > row_bytes_max_) return ResultRowTooLarge(row_bytes_max_);
     const absl::StatusOr<data::Value> value = item.selector.expression->Evaluate(evaluation);
     if (!value.ok()) return Failed(value.status());
     base::StrAppend(&json, json.size() == 1 ? "" : ", ", item.json_name,

@@ -54,6 +54,7 @@ class Selection {
   std::string keyspace_;
   std::string table_;
   bool json_ = false;
+  size_t row_bytes_max_ = SIZE_MAX;
   std::vector<Item> items_;
   std::vector<Operand> operands_;
   std::vector<AggregateCall> aggregates_;

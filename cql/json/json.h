@@ -13,6 +13,8 @@ namespace tholos::cql {
 
 // Arrays and objects inside each other.
 inline constexpr int kJsonDepthMax = 64;
+// The values of a tree. It takes about 80 bytes for each while it is converted.
+inline constexpr size_t kJsonValuesMax = 500'000;
 
 struct JsonMember;
 struct JsonValue;
@@ -44,6 +46,8 @@ struct JsonMember {
 
 // kInvalidArgument says what is wrong, and at which byte.
 absl::StatusOr<JsonValue> ParseJson(std::string_view text);
+// It builds no tree, so kJsonValuesMax does not apply.
+bool IsJson(std::string_view text);
 
 // The text as a JSON string, quotes included.
 std::string QuoteJson(std::string_view text);

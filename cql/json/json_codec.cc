@@ -173,9 +173,12 @@ absl::StatusOr<Value> SequenceFromJson(const DataType& type, const JsonValue& js
         base::StrCat("Expected a list, but got a ", KindOf(json), ShownJson(json)));
   }
   std::vector<std::string> elements;
+  elements.reserve(array->size());
+  size_t bytes = 0;
   for (const JsonValue& element : *array) {
     THOLOS_ASSIGN_OR_RETURN(elements.emplace_back(),
                             ElementFromJson(type.arguments()[0], element, what));
+    THOLOS_RETURN_IF_ERROR(CheckBytesFromJson(bytes += elements.back().size()));
   }
   if (type.id() == TypeId::kSet) return Value(data::EncodeSet(type, Views(elements)));
   if (type.id() == TypeId::kList) return Value(data::EncodeList(Views(elements)));
@@ -193,12 +196,14 @@ absl::StatusOr<Value> MapFromJson(const DataType& type, const JsonValue& json) {
         base::StrCat("Expected a map, but got a ", KindOf(json), ShownJson(json)));
   }
   std::vector<std::pair<std::string, std::string>> entries;
+  size_t bytes = 0;
   for (const auto& [name, member] : *object) {
     auto& [key, value] = entries.emplace_back();
     // Keys are strings in JSON: one that stands for an array or an object holds its text.
     const DataType& key_type = type.arguments()[0];
     THOLOS_ASSIGN_OR_RETURN(key, ElementFromJson(key_type, JsonValue{name}, "map"));
     THOLOS_ASSIGN_OR_RETURN(value, ElementFromJson(type.arguments()[1], member, "map"));
+    THOLOS_RETURN_IF_ERROR(CheckBytesFromJson(bytes += key.size() + value.size()));
   }
   return Value(data::EncodeMap(type, {entries.begin(), entries.end()}));
 }
@@ -218,8 +223,9 @@ absl::StatusOr<Value> TupleFromJson(const DataType& type, const JsonValue& json)
         base::StrCat("Tuple is missing items (expected ", type.arguments().size(), ")"));
   }
   std::vector<Value> fields;
-  for (size_t i = 0; i < array->size(); ++i) {
+  for (size_t i = 0, bytes = 0; i < array->size(); ++i) {
     THOLOS_ASSIGN_OR_RETURN(fields.emplace_back(), FromJson(type.arguments()[i], (*array)[i]));
+    THOLOS_RETURN_IF_ERROR(CheckBytesFromJson(bytes += fields.back() ? fields.back()->size() : 0));
   }
   return Value(data::EncodeTuple(fields));
 }
@@ -232,6 +238,7 @@ absl::StatusOr<Value> UdtFromJson(const DataType& type, const JsonValue& json) {
   }
   const data::UserType& definition = type.user_type();
   std::vector<Value> fields(definition.field_names.size());
+  size_t bytes = 0;
   for (const auto& [name, member] : *object) {
     const std::optional<size_t> field = definition.FindField(NameOfJson(name));
     if (!field) {
@@ -239,6 +246,8 @@ absl::StatusOr<Value> UdtFromJson(const DataType& type, const JsonValue& json) {
           base::StrCat("Found extraneous field in user type ", definition.name, ": ", name));
     }
     THOLOS_ASSIGN_OR_RETURN(fields[*field], FromJson(type.arguments()[*field], member));
+    THOLOS_RETURN_IF_ERROR(
+        CheckBytesFromJson(bytes += fields[*field] ? fields[*field]->size() : 0));
   }
   return Value(data::EncodeTuple(fields));
 }
@@ -284,6 +293,13 @@ absl::StatusOr<Value> FromJson(const DataType& type, const JsonValue& json) {
     default:
       return SimpleFromJson(type, json);
   }
+}
+
+absl::Status CheckBytesFromJson(size_t bytes) {
+  constexpr size_t kBytesMax = 17 << 20;
+  if (bytes <= kBytesMax) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      base::StrCat("the JSON becomes more than ", kBytesMax, " bytes, which is the limit"));
 }
 
 std::string JsonName(std::string_view name) {

@@ -34,6 +34,8 @@ std::string ToJson(const data::DataType& type, const data::Value& value,
 
 // null for JSON's null. kInvalidArgument "Expected an int value, but got a string: \"x\"".
 absl::StatusOr<data::Value> FromJson(const data::DataType& type, const JsonValue& json);
+// The fields that an object leaves out become nulls, so a value can be far larger than its JSON. kInvalidArgument: no write takes so many bytes.
+absl::Status CheckBytesFromJson(size_t bytes);
 
 // The name of a column or field as a key in JSON: in double quotes inside the string unless it is
 // all lower case.

@@ -19,6 +19,7 @@ FrameStream::Result Broken(std::string message) {
 }  // namespace
 
 void FrameStream::Feed(std::string_view bytes) {
+  if (abandoned_) return;
   if (buffer_.empty()) {
     input_ = bytes;
     return;
@@ -56,7 +57,17 @@ FrameStream::Result FrameStream::NeedMore() {
   return Result();
 }
 
-FrameStream::Result FrameStream::Next() { return segmented_ ? NextSegmented() : NextPlain(); }
+FrameStream::Result FrameStream::Next() {
+  if (abandoned_) return Result();
+  return segmented_ ? NextSegmented() : NextPlain();
+}
+
+void FrameStream::Abandon() {
+  abandoned_ = true;
+  input_ = payload_ = {};
+  std::string().swap(buffer_);
+  std::string().swap(large_);
+}
 
 bool FrameStream::CheckHeader(std::string_view bytes, Result* result) {
   const auto first = static_cast<uint8_t>(bytes[0]);

@@ -46,6 +46,8 @@ class FrameStream {
   void Keep();
   // Frees the buffers if no input is left. It ends the life of the last frame's body.
   void ReleaseBuffers();
+  // Frees the unfinished frame. The stream then has no further frames.
+  void Abandon();
 
   // After STARTUP. All later frames must be of `version`; their bodies may be compressed.
   void SetVersion(uint8_t version) { version_ = version; }
@@ -76,6 +78,7 @@ class FrameStream {
   uint8_t version_ = 0;  // 0: not known yet
   Compression compression_ = Compression::kNone;
   bool segmented_ = false;
+  bool abandoned_ = false;
 
   std::string_view input_;    // not yet consumed: in the caller's bytes, or in buffer_
   std::string buffer_;        // what was left over by the Feed() before

@@ -115,6 +115,20 @@ struct Encoder {
 
 }  // namespace
 
+size_t CountBatchValues(const FrameHeader& header, std::string_view body) {
+  base::Reader in(body);
+  if ((header.flags & kFlagCustomPayload) != 0 && header.version >= 4) ReadCustomPayload(in);
+  in.U8();
+  size_t count = 0;
+  for (size_t statements = ReadShort(in); statements > 0 && in.ok(); --statements) {
+    in.U8() == 1 ? ReadShortBytes(in) : ReadLongString(in);
+    const size_t values = ReadShort(in);
+    count += values;
+    for (size_t i = 0; i < values && in.ok(); ++i) ReadBytes(in);
+  }
+  return count;
+}
+
 absl::StatusOr<Request> DecodeRequest(const FrameHeader& header, std::string_view body) {
   base::Reader in(body);
   std::string request_id;

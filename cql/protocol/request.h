@@ -67,6 +67,9 @@ using Request = std::variant<StartupRequest, OptionsRequest, AuthResponseRequest
 // what is malformed.
 absl::StatusOr<Request> DecodeRequest(const FrameHeader& header, std::string_view body);
 
+// How many values DecodeRequest would make of a BATCH at most. It allocates nothing for them.
+size_t CountBatchValues(const FrameHeader& header, std::string_view body);
+
 // The other direction, for clients and tests: appends a whole frame.
 void EncodeRequest(uint8_t version, int16_t stream, uint8_t flags, const Request& request,
                    std::string* out);

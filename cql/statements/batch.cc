@@ -197,6 +197,7 @@ absl::StatusOr<PlanPtr> Analyze(const BatchStatement& statement, AnalysisContext
   std::vector<PlanPtr> plans;
   BatchKinds kinds;
   for (const BatchStatement::Modification& modification : statement.modifications) {
+    THOLOS_RETURN_IF_ERROR(context->CheckPlanBytes());
     THOLOS_ASSIGN_OR_RETURN(
         PlanPtr plan, std::visit([&](const auto& m) { return Analyze(m, context); }, modification));
     if (timestamp && plan->write_plan()->has_timestamp()) {

@@ -215,6 +215,9 @@ base::Task<absl::Status> ConditionalWrite::Run(Request& request) {
                      "mean \"make sure it is accepted but I don't care how many replicas commit it "
                      "for non-SERIAL reads\""));
   }
+  if (request.expanded_bytes > 0)
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await request.Charge(kCopiesOfDecidedWrite * request.expanded_bytes));
   coordinator::Conditional conditional;
   conditional.read = Command(request);
   NotePartitionWrite(*request.services, conditional.read.table, *conditional.read.key);

@@ -28,7 +28,7 @@ bool Satisfies(const data::Constraint& constraint, const data::ColumnSchema& col
   // Drivers read the empty value of other types as null.
   if (value.empty() && type != kText && type != kAscii && type != kBlob) return false;
   if (constraint.kind == ConstraintKind::kNotNull) return true;
-  if (constraint.kind == ConstraintKind::kJson) return ParseJson(value).ok();
+  if (constraint.kind == ConstraintKind::kJson) return IsJson(value);
   int64_t length = std::ssize(value);
   if (constraint.kind == ConstraintKind::kLength && type == kText)
     length -= std::ranges::count_if(value, [](char byte) { return (byte & 0xC0) == 0x80; });

@@ -25,6 +25,7 @@ absl::Status TakeJson(const Operand& text, const data::TableSchema& table, bool 
                      ". (String was: ", Abbreviate(*argument.value), ")"));
   }
   request->json_values.assign(table.columns.size(), BoundValue{std::nullopt, default_unset, ""});
+  size_t bytes = 0;
   for (const JsonMember& member : *object) {
     const data::ColumnSchema* column = table.Find(NameOfJson(member.name));
     if (column == nullptr) {
@@ -33,6 +34,10 @@ absl::Status TakeJson(const Operand& text, const data::TableSchema& table, bool 
     }
     BoundValue& value = request->json_values[column - table.columns.data()];
     absl::StatusOr<data::Value> decoded = FromJson(column->type, member.value);
+    if (decoded.ok() && decoded->has_value()) {
+      if (absl::Status fits = CheckBytesFromJson(bytes += (*decoded)->size()); !fits.ok())
+        decoded = std::move(fits);
+    }
     if (!decoded.ok()) {
       return base::InvalidRequest(base::StrCat("Error decoding JSON value for ", column->name, ": ",
                                                decoded.status().message()));

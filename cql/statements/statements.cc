@@ -20,6 +20,7 @@ absl::StatusOr<PlanPtr> AnalyzeStatement(const Statement& statement, AnalysisCon
     parameters.push_back(*std::move(context->parameters[i]));
   }
   plan->set_parameters(std::move(parameters));
+  plan->set_key_products(std::move(context->key_products));
   plan->set_bytes(context->plan_bytes);
   plan->set_timeouts(std::move(context->timeouts));
   return plan;

@@ -53,6 +53,7 @@ class TransactionAnalysis {
 
   absl::StatusOr<TransactionProgram> Run(const TransactionStatement& statement) {
     for (const auto& [name, select] : statement.lets) {
+      THOLOS_RETURN_IF_ERROR(context_->CheckPlanBytes());
       THOLOS_RETURN_IF_ERROR(AddRead(select, true));
       program_.references.AddRow(name.name, program_.reads.back().columns());
     }
@@ -121,6 +122,7 @@ class TransactionAnalysis {
   absl::Status AddWrites(const std::vector<BatchStatement::Modification>& writes,
                          std::optional<size_t> branch) {
     for (const auto& write : writes) {
+      THOLOS_RETURN_IF_ERROR(context_->CheckPlanBytes());
       THOLOS_ASSIGN_OR_RETURN(PlanPtr plan,
                               std::visit([this](const auto& each) { return PlanOf(each); }, write));
       program_.writes.push_back({std::move(plan), branch});

@@ -57,7 +57,10 @@ absl::StatusOr<std::vector<data::Partition>> OrderedWrite::Decide(
 }
 
 base::Task<absl::Status> OrderedWrite::Run(Request& request) {
-  if (footprint_.empty()) return base::Task<absl::Status>::Ready(absl::OkStatus());
+  if (footprint_.empty()) co_return absl::OkStatus();
+  if (request.expanded_bytes > 0)
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await request.Charge(kCopiesOfDecidedWrite * request.expanded_bytes));
   coordinator::Transaction transaction{.own_timestamp = own_timestamp_};
   if (!has_full_table_) transaction.serial = request.serial_consistency;
   if (!has_full_table_ && request.routing.attempts_stay_local) {
@@ -67,7 +70,7 @@ base::Task<absl::Status> OrderedWrite::Run(Request& request) {
   transaction.decide = [this, &request](const auto& found, data::Timestamp timestamp) {
     return Decide(found, timestamp, request);
   };
-  return footprint_.Run(std::move(transaction), request);
+  co_return co_await footprint_.Run(std::move(transaction), request);
 }
 
 }  // namespace tholos::cql

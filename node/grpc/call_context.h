@@ -51,6 +51,7 @@ class CallContext {
   Callers& callers() { return callers_; }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
+  base::Loop& background() { return deps_.executor.background(); }
   int shard_count() const { return deps_.executor.shard_count(); }
   int sharding_bits() const { return deps_.executor.sharding().bits; }
 

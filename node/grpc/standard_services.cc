@@ -1,4 +1,5 @@
 #include "node/grpc/standard_services.h"
+#include "node/grpc/request_size.h"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>

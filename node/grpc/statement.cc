@@ -10,6 +10,7 @@
 #include "cql/rows.h"
 #include "data/schema/type_history.h"
 #include "node/grpc/convert.h"
+#include "node/grpc/request_size.h"
 #include "node/grpc/status.h"
 
 namespace tholos::node {
@@ -17,6 +18,9 @@ namespace {
 
 // gRPC clients accept 4 MiB by default. The rest is for what surrounds a page.
 constexpr size_t kResponseBytesMax = (4 << 20) - (4 << 10);
+
+// A request that is parsed into more would hold its shard for milliseconds.
+constexpr size_t kBackgroundBytes = 2 << 20;
 
 absl::Status NoTurn() {
   return base::Overloaded(
@@ -62,10 +66,11 @@ bool IsUnpreparedError(const absl::Status& status) {
 template <typename Message>
 base::Task<absl::StatusOr<cql::PreparedId>> PrepareTextOf(CallContext& context,
                                                           const Message& statement,
-                                                          const std::string& keyspace) {
+                                                          const std::string& keyspace,
+                                                          const cql::StatementMemory& memory) {
   THOLOS_CO_ASSIGN_OR_RETURN(
-      const auto info,
-      co_await context.queries().Prepare(statement.prepared_text(), {.keyspace = keyspace}));
+      const auto info, co_await context.queries().Prepare(
+                           statement.prepared_text(), {.keyspace = keyspace, .memory = memory}));
   if (info.id == statement.prepared_id()) co_return info.id;
   const auto history = context.node().cluster()->transition().type_history;
   for (const cql::ResultColumn& parameter : info.parameters) {
@@ -142,16 +147,40 @@ void Statement::AppendResponse(std::string* out) {
   result_ = {};
   ArrowArrays().Swap(&arrays_);
   options_.skip_columns = true;
+  if (memory_.is_free()) return;
+  // The client may be slow to take the page, so a large request waits in the form that it was admitted in.
+  if (has_next_page()) request_ = execute_->SerializeAsString();
+  execute_.reset();
+  options_.result_id = {};
+  memory_ = {};
 }
 
-template <typename Message>
-absl::Status Statement::Parse(Message* message) {
-  return ParseRequest(std::exchange(request_, {}), message);
+template <typename Function>
+base::Task<std::invoke_result_t<Function>> Statement::Decode(Function function) {
+  if (memory_.charged() < kBackgroundBytes) co_return function();
+  base::Loop& home = base::Loop::Current();
+  co_await base::SwitchTo(context_.background());
+  auto result = function();
+  co_await base::SwitchTo(home);
+  co_return result;
+}
+
+base::Task<absl::Status> Statement::Parse(google::protobuf::Message* message,
+                                          base::Deadline deadline) {
+  const std::string bytes = std::exchange(request_, {});
+  if (bytes.size() > kUncountedRequestBytes) {
+    cql::QueryProcessor& queries = context_.queries();
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        memory_, co_await queries.Reserve(
+                     ParsedBytesOf(bytes, *message->GetDescriptor(), queries.reserved_bytes_max()),
+                     deadline));
+  }
+  co_return co_await Decode([&] { return ParseCountedRequest(bytes, message); });
 }
 
 base::Task<absl::Status> Statement::Prepare(const Caller& caller) {
   v1::PrepareRequest request;
-  THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
+  THOLOS_CO_RETURN_IF_ERROR(ParseRequest(std::exchange(request_, {}), &request));
   THOLOS_CO_ASSIGN_OR_RETURN(
       const auto info, co_await context_.queries().Prepare(
                            request.query(), {.keyspace = request.keyspace(), .who = caller.who}));
@@ -178,7 +207,9 @@ uint32_t Statement::FittingPageSize(const cql::RowsResult& rows) {
 
 base::Task<absl::Status> Statement::Execute(const Caller& caller, base::Deadline deadline) {
   if (!execute_.has_value()) {
-    THOLOS_CO_RETURN_IF_ERROR(Parse(&execute_.emplace()));
+    THOLOS_CO_RETURN_IF_ERROR(co_await Parse(&execute_.emplace(), deadline));
+  }
+  if (!has_next_page()) {
     paging_state_ = execute_->paging_state();
     options_ = {execute_->row_format(), execute_->skip_columns(), execute_->result_id(), &arrays_};
   }
@@ -187,10 +218,12 @@ base::Task<absl::Status> Statement::Execute(const Caller& caller, base::Deadline
   bool may_prepare = !request.prepared_text().empty();
   std::optional<cql::PreparedId> id_of_text;
   for (uint32_t page_size = 0;;) {
-    THOLOS_CO_ASSIGN_OR_RETURN(cql::QueryOptions options, ToQueryOptions(request));
+    THOLOS_CO_ASSIGN_OR_RETURN(cql::QueryOptions options,
+                               co_await Decode([&] { return ToQueryOptions(request); }));
     if (!request.has_prepared_id() && !request.has_query())
       co_return base::InvalidRequest("neither a query nor a prepared_id");
     SetCaller(deadline, caller, admission_, &options);
+    options.memory = memory_;
     options.paging_state = paging_state_;
     if (page_size != 0) options.page_size = page_size;
     auto execution =
@@ -200,8 +233,8 @@ base::Task<absl::Status> Statement::Execute(const Caller& caller, base::Deadline
                                                  std::move(options));
     auto result = co_await std::move(execution);
     if (std::exchange(may_prepare, false) && IsUnpreparedError(result.status())) {
-      THOLOS_CO_ASSIGN_OR_RETURN(id_of_text,
-                                 co_await PrepareTextOf(context_, request, request.keyspace()));
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          id_of_text, co_await PrepareTextOf(context_, request, request.keyspace(), memory_));
       continue;
     }
     if (!result.ok()) co_return result.status();
@@ -240,7 +273,7 @@ base::Task<absl::Status> Statement::Execute(const Caller& caller, base::Deadline
 
 base::Task<absl::Status> Statement::ExecuteBatch(const Caller& caller, base::Deadline deadline) {
   v1::BatchRequest request;
-  THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Parse(&request, deadline));
   options_.format = request.row_format();
   THOLOS_CO_RETURN_IF_ERROR(CheckDatacenter(context_, request));
   // By prepared_id and parameters_id of the request.
@@ -250,7 +283,8 @@ base::Task<absl::Status> Statement::ExecuteBatch(const Caller& caller, base::Dea
                                                  statement.parameters_id());
   };
   for (;;) {
-    THOLOS_CO_ASSIGN_OR_RETURN(Batch batch, ToBatch(request));
+    THOLOS_CO_ASSIGN_OR_RETURN(Batch batch, co_await Decode([&] { return ToBatch(request); }));
+    batch.options.memory = memory_;
     for (int i = 0; !prepared.empty() && i < request.statements_size(); ++i) {
       const auto found = prepared.find(key_of(request.statements(i)));
       if (found != prepared.end() && request.statements(i).has_prepared_id())
@@ -266,8 +300,9 @@ base::Task<absl::Status> Statement::ExecuteBatch(const Caller& caller, base::Dea
     if (!prepared.empty() || !IsUnpreparedError(result.status())) co_return result.status();
     for (const v1::BatchStatement& statement : request.statements()) {
       if (statement.prepared_text().empty() || prepared.contains(key_of(statement))) continue;
-      THOLOS_CO_ASSIGN_OR_RETURN(cql::PreparedId id,
-                                 co_await PrepareTextOf(context_, statement, request.keyspace()));
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          cql::PreparedId id,
+          co_await PrepareTextOf(context_, statement, request.keyspace(), memory_));
       prepared.emplace(key_of(statement), std::move(id));
     }
     if (prepared.empty()) co_return result.status();

@@ -68,8 +68,10 @@ class Statement {
   base::Task<absl::Status> Prepare(const Caller& caller);
   base::Task<absl::Status> Execute(const Caller& caller, base::Deadline deadline);
   base::Task<absl::Status> ExecuteBatch(const Caller& caller, base::Deadline deadline);
-  template <typename Message>
-  absl::Status Parse(Message* message);
+  // Both run on a background loop if the request has many values.
+  base::Task<absl::Status> Parse(google::protobuf::Message* message, base::Deadline deadline);
+  template <typename Function>
+  base::Task<std::invoke_result_t<Function>> Decode(Function function);
   uint32_t FittingPageSize(const cql::RowsResult& rows);
 
   CallContext& context_;
@@ -78,6 +80,7 @@ class Statement {
   const int64_t request_bytes_;
   bool may_be_short_;
   CallContext::Admission& admission_;
+  cql::StatementMemory memory_;  // of the parsed request
   std::optional<v1::ExecuteRequest> execute_;
   std::string paging_state_;
   cql::ResultReceiver::Columns columns_;  // Later pages get those of the first.

@@ -68,15 +68,17 @@ class UnaryCall final : public ClientCall {
       co_await base::Yield();
     if (connection() != nullptr && home_.scheduler()->LagNanos() > kSpreadLagNanos)
       co_await base::SwitchTo(context_.shard(connection()->NextShard()));
-    Statement statement(context_, kind_, std::move(request), *admission_, tried);
-    const absl::Status status = co_await statement.Run((*login)->caller, deadline(context_.Now()));
+    auto statement =
+        std::make_optional<Statement>(context_, kind_, std::move(request), *admission_, tried);
+    const absl::Status status = co_await statement->Run((*login)->caller, deadline(context_.Now()));
     std::string response;
     if (status.ok()) {
-      if (statement.EstimateResponse() > cql::ResultReceiver::kUnreservedBytesMax)
+      if (statement->EstimateResponse() > cql::ResultReceiver::kUnreservedBytesMax)
         co_await base::YieldIfDue();
-      response.reserve(statement.EstimateResponse() + 128);
-      statement.AppendResponse(&response);
+      response.reserve(statement->EstimateResponse() + 128);
+      statement->AppendResponse(&response);
     }
+    statement.reset();  // It holds memory of this shard.
     co_await base::SwitchTo(home_);
     status.ok() ? Respond(std::move(response)) : Fail(status);
   }

@@ -63,12 +63,6 @@ rpc::GrpcStatus ToGrpcStatus(const absl::Status& status) {
   return {code, message, details.SerializeAsString()};
 }
 
-absl::Status ParseRequest(std::string_view bytes, google::protobuf::MessageLite* request) {
-  if (request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::OkStatus();
-  return base::InvalidRequest(base::StrCat("malformed ", std::string(request->GetTypeName())));
-}
-
 void ToErrorDetail(const absl::Status& status, pb::ErrorDetail* out) {
   auto error = base::GetRequestError(status);
   if (!error.has_value()) return;

@@ -12,9 +12,6 @@ namespace tholos::node {
 // longer message is cut, and so is the list of replicas that failed.
 rpc::GrpcStatus ToGrpcStatus(const absl::Status& status);
 
-// kInvalid if the bytes are no message of that type.
-absl::Status ParseRequest(std::string_view bytes, google::protobuf::MessageLite* request);
-
 // Leaves `out` as it is unless `status` is a request error.
 void ToErrorDetail(const absl::Status& status, tholos::v1::ErrorDetail* out);
 void ToError(const absl::Status& status, tholos::v1::Error* out);

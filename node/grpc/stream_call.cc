@@ -1,4 +1,5 @@
 #include "node/grpc/stream_call.h"
+#include "node/grpc/request_size.h"
 
 #include <utility>
 
@@ -88,7 +89,7 @@ base::Task<absl::StatusOr<std::string>> StreamCall::ReadOnly() {
   co_return *std::move(message);
 }
 
-base::Task<absl::Status> StreamCall::ReadOnly(google::protobuf::MessageLite* request) {
+base::Task<absl::Status> StreamCall::ReadOnly(google::protobuf::Message* request) {
   THOLOS_CO_ASSIGN_OR_RETURN(const std::string message, co_await ReadOnly());
   co_return ParseRequest(message, request);
 }

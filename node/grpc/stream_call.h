@@ -55,7 +55,7 @@ class StreamCall final : public ClientCall {
   void StopReading();
   // The request of a call that has one.
   base::Task<absl::StatusOr<std::string>> ReadOnly();
-  base::Task<absl::Status> ReadOnly(google::protobuf::MessageLite* request);
+  base::Task<absl::Status> ReadOnly(google::protobuf::Message* request);
 
   // REQUIRES: written() is set. It is set again when the connection has taken the message, or the call is gone.
   void StartWrite(std::string message);

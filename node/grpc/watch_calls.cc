@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "cql/rows.h"
 #include "node/grpc/convert.h"
+#include "node/grpc/request_size.h"
 #include "node/grpc/status.h"
 #include "node/grpc/values.h"
 #include "watch/service.h"

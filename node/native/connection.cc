@@ -296,6 +296,9 @@ void Connection::OnPartOfFrame() {
   CountBytes();
   if (static_cast<int64_t>(stream_.unfinished_bytes()) <= kSmallBytes) return;
   if (share_.Fits(0, ShardBytes::Part::kShared)) return;
+  // Its bytes go back at once, so that of several such frames one arrives.
+  stream_.Abandon();
+  CountBytes();
   server_.metrics().overloaded->Add();
   AnswerError(version_, cql::protocol::kEventStream,
               base::Overloaded("too many bytes of requests and answers on this node"));

@@ -151,7 +151,10 @@ class Connection final : public base::FdHandler {
   base::Task<void> Run(Ticket ticket, cql::protocol::PrepareRequest request);
   base::Task<void> Run(Ticket ticket, cql::protocol::QueryRequest request);
   base::Task<void> Run(Ticket ticket, cql::protocol::ExecuteRequest request);
-  base::Task<void> Run(Ticket ticket, cql::protocol::BatchRequest request);
+  base::Task<void> Run(Ticket ticket, cql::protocol::BatchRequest request,
+                       cql::StatementMemory memory = {});
+  base::Task<void> RunLargeBatch(Ticket ticket, cql::protocol::FrameHeader header,
+                                 std::string body);
   absl::StatusOr<cql::QueryOptions> ToOptions(Receiver& receiver,
                                               cql::protocol::QueryParameters parameters);
   // Room for an answer (waiting.cc).

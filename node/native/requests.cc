@@ -25,6 +25,9 @@ using cql::protocol::ResponseFrame;
 
 namespace {
 
+// A decoded value can take thirty times its bytes, so a larger batch is decoded only when it has the memory.
+constexpr size_t kLargeBatchBytes = 32 << 10;
+
 std::string_view OpcodeName(Opcode opcode) {
   switch (opcode) {
     case Opcode::kStartup:
@@ -48,6 +51,17 @@ std::string_view OpcodeName(Opcode opcode) {
   }
 }
 
+// The overhead of every request covers a few.
+size_t BytesOfManyValues(const cql::protocol::Request& request) {
+  constexpr size_t kFewValues = 64;
+  const auto* const query = std::get_if<QueryRequest>(&request);
+  const auto* const execute = std::get_if<ExecuteRequest>(&request);
+  const size_t values = query != nullptr     ? query->parameters.values.size()
+                        : execute != nullptr ? execute->parameters.values.size()
+                                             : 0;
+  return values > kFewValues ? values * sizeof(cql::BoundValue) : 0;
+}
+
 // A protocol error, as a request that cannot be read.
 absl::Status UnknownLevel(uint16_t number) {
   return absl::DataLossError(
@@ -59,6 +73,14 @@ absl::Status UnknownLevel(uint16_t number) {
 void Connection::OnFrame(const FrameHeader& header, std::string_view body) {
   using namespace cql::protocol;
   if (TakeShortPath(header, body)) return;
+  if (header.opcode == Opcode::kBatch && body.size() > kLargeBatchBytes &&
+      state_ == State::kReady) {
+    if (server_.refuses_statements())
+      return AnswerError(header.version, header.stream, coordinator::Stopping());
+    if (Ticket ticket; Admit(header, body.size(), &ticket))
+      server_.Begin(RunLargeBatch(ticket, header, std::string(body)));
+    return;
+  }
   auto request = DecodeRequest(header, body);
   if (!request.ok()) {
     server_.metrics().protocol_errors->Add();
@@ -87,7 +109,7 @@ void Connection::OnFrame(const FrameHeader& header, std::string_view body) {
   if (server_.refuses_statements() && state_ == State::kReady && header.opcode != Opcode::kPrepare)
     return AnswerError(header.version, header.stream, coordinator::Stopping());
   Ticket ticket;
-  if (!Admit(header, body.size(), &ticket)) return;
+  if (!Admit(header, body.size() + BytesOfManyValues(*request), &ticket)) return;
   Start(ticket, *std::move(request));
 }
 
@@ -260,11 +282,26 @@ base::Task<void> Connection::Run(Ticket ticket, ExecuteRequest request) {
   Finish(ticket);
 }
 
-base::Task<void> Connection::Run(Ticket ticket, BatchRequest request) {
+base::Task<void> Connection::RunLargeBatch(Ticket ticket, FrameHeader header, std::string body) {
+  server_.metrics().requests->Add();
+  if (shown_ != nullptr) shown_->CountRequest();
+  const size_t bytes = cql::protocol::CountBatchValues(header, body) * sizeof(cql::BoundValue);
+  auto memory = co_await server_.deps().queries.Reserve(bytes, ticket.deadline);
+  auto request = memory.ok() ? DecodeRequest(header, body) : memory.status();
+  std::string().swap(body);
+  if (request.ok())
+    co_return co_await Run(ticket, std::get<BatchRequest>(*std::move(request)), *std::move(memory));
+  if (memory.ok()) server_.metrics().protocol_errors->Add();
+  AnswerError(ticket.version, ticket.stream, request.status());
+  Finish(ticket);
+}
+
+base::Task<void> Connection::Run(Ticket ticket, BatchRequest request, cql::StatementMemory memory) {
   if (!Begins(&ticket) && !co_await WaitForRoom(&ticket)) co_return Finish(ticket);
   Receiver receiver(*this, ticket);
   auto options = ToOptions(receiver, std::move(request.parameters));
   if (options.ok()) {
+    options->memory = std::move(memory);
     std::vector<cql::BatchItem> items;
     items.reserve(request.items.size());
     for (BatchRequest::Item& item : request.items) {

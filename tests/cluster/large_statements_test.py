@@ -4,6 +4,8 @@ import random
 
 import pytest
 from cassandra.query import BatchStatement, BatchType
+from harness import eventually
+from harness.grpc_api import Client, api
 
 MEMORY_MIB = 256
 CONTAINER_MIB = MEMORY_MIB * 4 // 3
@@ -56,3 +58,30 @@ def test_vector_searches(cluster, session):
     session.execute(*searches[0])
     found = all_at_once(cluster, session, searches)
     assert [rows[0].p for rows in found] == list(range(100))
+
+
+def test_reads_whose_lists_multiply(cluster, session):
+    session.execute("CREATE TABLE k.grid (p int, x int, y int, PRIMARY KEY (p, x, y))")
+    select = session.prepare("SELECT x FROM k.grid WHERE p = 0 AND x IN ? AND y IN ?")
+    assert all_at_once(cluster, session, [(select, [range(200), range(200)])] * 100) == [[]] * 100
+
+
+def test_executions_that_find_no_plan_share_one(cluster, session):
+    select = session.prepare(f"SELECT c FROM k.t WHERE p = ? AND c IN {tuple(range(10_000))}")
+    session.execute("CREATE TABLE k.other (p int PRIMARY KEY)")
+    before = cluster.nodes[0].metric("tholos_cql_analyses_total")
+    session.cluster.connect()
+    of_connecting = cluster.nodes[0].metric("tholos_cql_analyses_total") - before
+    assert all_at_once(cluster, session, [(select, [p]) for p in range(100)]) == [[]] * 100
+    assert cluster.nodes[0].metric("tholos_cql_analyses_total") - before <= 9 * of_connecting + 20
+
+
+def test_a_stream_holds_no_memory_while_its_client_waits(cluster, session):
+    session.execute(session.prepare("UPDATE k.t SET v = ? WHERE p = 0 AND c IN ?"), ["x" * 1000, range(3000)])
+    keys = api.Value(list=api.Values(values=[api.Value(int=c) for c in range(10_000)]))
+    with Client(cluster.nodes[0].address) as client:
+        pages = client.query("SELECT c, v FROM k.t WHERE p = 0 AND c IN ?", values=[keys], page_size=500)
+        rows = list(next(pages).rows.rows)
+        eventually(lambda: cluster.nodes[0].metric("tholos_cql_statement_memory_bytes") == 0)
+        rows += [row for page in pages for row in page.rows.rows]
+    assert [row.values[0].int for row in rows] == list(range(3000))
