@@ -9,6 +9,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/json/json.h"
 #include "cql/statements/write_plan.h"
 #include "cql/text.h"
 #include "data/types/elements.h"
@@ -50,6 +51,7 @@ bool IsNormalIfValid(const data::DataType& type) {
 }
 
 constexpr size_t kSmallValueBytes = 1 << 10;
+constexpr size_t kLargeJsonBytes = 16 << 10;
 constexpr size_t kLargeValueBytes = 256 << 10;
 constexpr size_t kElementBytes = 96;
 
@@ -105,6 +107,11 @@ BindingBytes BytesToBind(const Plan& plan, const std::vector<BoundValue>& values
   };
   BindingBytes bytes;
   for (const BoundValue& bound : values) {
+    // It may be JSON that the statement converts, which has a limit of its own.
+    if (size_of(bound) >= kLargeJsonBytes &&
+        (bound.value->front() == '{' || bound.value->front() == '['))
+      bytes.copies += 2 * kElementBytes *
+                      std::min<size_t>(std::ranges::count(*bound.value, ','), kJsonValuesMax);
     if (size_of(bound) >= kLargeValueBytes)
       bytes.copies +=
           size_of(bound) * (IsDecided(plan) ? kCopiesOfDecidedWrite : kCopiesOfPlainWrite);

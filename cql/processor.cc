@@ -34,6 +34,9 @@
 namespace tholos::cql {
 namespace {
 
+// A statement of a batch takes so much while the batch is built.
+constexpr size_t kStatementBytes = 384;
+constexpr size_t kFewStatements = 128;
 // PREPARE has no deadline of its own.
 constexpr absl::Duration kPrepareWaitMax = absl::Seconds(10);
 
@@ -571,7 +574,8 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     request.one_timestamp = true;
     plans.reserve(items.size());
     absl::flat_hash_map<std::string_view, PlanPtr> of_text;
-    BindingBytes binding;
+    BindingBytes binding{.copies =
+                             items.size() > kFewStatements ? items.size() * kStatementBytes : 0};
     for (const BatchItem& item : items) {
       absl::StatusOr<PlanPtr> plan;
       if (const std::string* text = std::get_if<0>(&item.statement)) {

@@ -23,7 +23,7 @@ namespace tholos::cql {
 namespace {
 
 // Partitions of one statement that are written at a time.
-constexpr size_t kConcurrentWrites = 16;
+constexpr size_t kConcurrentWrites = 64;
 // They are fewer if their mutations would be larger than this.
 constexpr size_t kConcurrentWriteBytes = 4 << 20;
 

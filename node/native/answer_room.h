@@ -80,9 +80,9 @@ class ShardBytes {
     return std::max<int64_t>(ChargeOfRequest(2 * bytes) - charge, 0);
   }
   // What a request counts as. The largest frame can exceed the share of a small node. It counts as so much that it fits,
-  // and a second one does not.
+  // a second one does not, and small ones still do if it came while the share was half full.
   int64_t ChargeOfRequest(size_t bytes) const {
-    return std::min(static_cast<int64_t>(bytes), large_max_ / 3 * 2);
+    return std::min(static_cast<int64_t>(bytes), large_max_ / 16 * 9);
   }
 
  private:
