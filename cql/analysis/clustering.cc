@@ -75,9 +75,10 @@ absl::StatusOr<Slices> SlicesOfPrefix(const data::TableSchema& table,
 
 Slices Union(Slices slices) {
   std::erase_if(slices, IsEmpty);
-  std::sort(slices.begin(), slices.end(),
-            [](const data::Slice& a, const data::Slice& b) { return a.lower < b.lower; });
+  if (!std::ranges::is_sorted(slices, {}, &data::Slice::lower))
+    std::ranges::sort(slices, {}, &data::Slice::lower);
   Slices merged;
+  merged.reserve(slices.size());
   for (data::Slice& slice : slices) {
     const bool joins =
         !merged.empty() && (merged.back().upper.empty() || slice.lower <= merged.back().upper);
@@ -113,7 +114,14 @@ absl::StatusOr<Slices> MakeSlices(const data::TableSchema& table,
     all.push_back({std::move(encoded), std::move(behind)});
     return all;
   }
+  all.reserve(prefixes.size());
   for (const std::vector<std::string>& prefix : prefixes) {
+    if (bounds.empty()) {
+      data::Slice& slice = all.emplace_back();
+      THOLOS_ASSIGN_OR_RETURN(slice.lower, data::EncodeClustering(table, prefix));
+      slice.upper = Behind(slice.lower);
+      continue;
+    }
     THOLOS_ASSIGN_OR_RETURN(Slices slices, SlicesOfPrefix(table, prefix, bounds));
     std::move(slices.begin(), slices.end(), std::back_inserter(all));
   }

@@ -38,6 +38,7 @@ absl::StatusOr<std::vector<std::vector<std::string>>> Product(
     return base::InvalidRequest(base::StrCat("the IN lists expand to keys of ", bytes,
                                              " bytes, the limit is ", kExpandedKeyBytesMax));
   }
+  if (prefixes.size() == 1 && prefixes[0].empty()) return alternatives;
   if (alternatives.size() == 1) {
     for (std::vector<std::string>& prefix : prefixes) {
       prefix.insert(prefix.end(), alternatives[0].begin(), alternatives[0].end());
