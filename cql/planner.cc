@@ -11,6 +11,7 @@
 #include "cql/analysis/context.h"
 #include "cql/analysis/type_revisions.h"
 #include "cql/auth/hide_password.h"
+#include "cql/lexer.h"
 #include "cql/parser.h"
 #include "cql/statements/statements.h"
 #include "cql/statistics/shard_statistics.h"
@@ -98,7 +99,11 @@ base::Task<absl::StatusOr<PlanPtr>> PlanLong(const Planning& planning, Statement
   AnalysisContext estimate;
   estimate.CountText(request.text.size(), *tokens);
   const size_t tree_bytes = kTreeBytesOfToken * *tokens;
-  size_t plan_bytes = estimate.plan_bytes;
+  THOLOS_CO_RETURN_IF_ERROR(memory.CheckFits(pools, tree_bytes + estimate.plan_bytes));
+  // A batch of short statements has plans of about three times the estimate, and should not be parsed twice.
+  const bool is_batch = Lexer(request.text).Next().keyword == Keyword::kBegin;
+  size_t plan_bytes = std::min((is_batch ? 3 : 1) * estimate.plan_bytes,
+                               pools.node.bytes_max - memory.charged() - tree_bytes);
   for (size_t more = tree_bytes + plan_bytes;; plan_bytes += more) {
     THOLOS_CO_RETURN_IF_ERROR(memory.CheckFits(pools, more));
     THOLOS_CO_RETURN_IF_ERROR(co_await memory.Charge(pools, more, request.deadline));

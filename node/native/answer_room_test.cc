@@ -259,13 +259,13 @@ TEST_F(AnswerRoom, PartsOfFramesCount) {
   std::string part(cql::protocol::kFrameHeaderBytes, '\0');
   cql::protocol::EncodeFrameHeader({.version = 4, .opcode = Opcode::kQuery, .length = 10u << 20},
                                    part.data());
-  part.append(9 << 20, 'x');
+  part.append(15 << 19, 'x');
   Client one(port_, 4);
   one.Start();
   one.SendRaw(part);
   // Sent is not read yet. If both parts arrived together, either client could be refused.
   const absl::Time give_up = absl::Now() + absl::Seconds(60);
-  while (std::cmp_less(held(), 9 << 20) && absl::Now() < give_up) RoundTrip(other);
+  while (std::cmp_less(held(), 15 << 19) && absl::Now() < give_up) RoundTrip(other);
   Client two(port_, 4);
   two.Start();
   two.SendRaw(part);
