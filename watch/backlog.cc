@@ -99,8 +99,8 @@ bool Backlog::IsFull(const ring::NodeId& node) const {
 }
 
 size_t Backlog::bytes() const {
-  size_t sum =
-      (delivered_.capacity() + delivered_earlier_.capacity()) * (sizeof(Id) + sizeof(uint64_t));
+  // Not by capacity, which depends on the seed of the hash function.
+  size_t sum = (delivered_.size() + delivered_earlier_.size()) * kDeliveredIdBytes;
   for (const auto& [node, reported] : by_node_) sum += reported.bytes;
   return sum;
 }
