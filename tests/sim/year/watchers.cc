@@ -119,6 +119,9 @@ void Watchers::CheckMonotonic(Consumer& consumer, const watch::Change& change,
 }
 
 Task<void> Watchers::CatchUp(Consumer& consumer) {
+  // With so little memory a batch has a few changes, and a pause after each would use up the time.
+  if (world_.cluster().settings().Has("small_watch_memory"))
+    consumer.watch.pause = absl::ZeroDuration();
   const auto attempt = [&]() -> Task<absl::Status> {
     const absl::Status ended = consumer.watch.status;
     if (!consumer.watch.connected()) Reconnect(consumer);
