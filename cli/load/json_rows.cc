@@ -17,6 +17,7 @@
 #include "cli/load/value_survey.h"
 #include "cql/json/json.h"
 #include "cql/json/json_codec.h"
+#include "data/types/quote_name.h"
 #include "data/types/shown.h"
 
 namespace tholos::cli {
