@@ -129,6 +129,16 @@ absl::Status Selection::AppendRow(Evaluation& evaluation, RowsResult* out) const
   if (json_) return AppendJson(evaluation, out);
   std::string scratch;
   const size_t start = out->rows.size();
+  // A row that is going to be refused is not built first.
+  constexpr size_t kManyItems = 256;
+  if (items_.size() > kManyItems) {
+    size_t bytes = 0;
+    for (const Item& item : items_) {
+      if (bytes > row_bytes_max_) return ResultRowTooLarge(row_bytes_max_);
+      if (item.selector.column)
+        bytes += item.selector.column->ValueIn(*evaluation.view, &scratch).value_or("").size();
+    }
+  }
   for (const Item& item : items_) {
     if (out->rows.size() - start > row_bytes_max_) return ResultRowTooLarge(row_bytes_max_);
     if (item.selector.column) {
