@@ -323,7 +323,7 @@ TEST_F(LimitsTest, ExpensiveTextsTakeBoundedTimeAndStack) {
                              30'000, [](size_t) { return "column_11998 = 1"; }, " AND ") +
                          " ALLOW FILTERING"},
       {"a batch",
-       "BEGIN BATCH " + Repeat("DELETE FROM t WHERE k='a' AND c='b';", 16'000) + " APPLY BATCH"},
+       "BEGIN BATCH " + Repeat("DELETE FROM t WHERE k='a' AND c='b';", 25'000) + " APPLY BATCH"},
       {"many table options", "CREATE TABLE u (k int PRIMARY KEY) WITH " +
                                  Repeat("comment = 'a' AND ", 50'000) + "comment = 'b'"},
       {"columns of a table",
