@@ -14,8 +14,9 @@ namespace {
 
 class DirectoryStore final : public Store {
  public:
-  DirectoryStore(base::FileSystem& fs, std::string root, uint64_t first_id)
-      : fs_(fs), root_(std::move(root)), next_id_(first_id) {}
+  DirectoryStore(base::FileSystem& fs, std::string root, uint64_t first_id,
+                 std::unique_ptr<base::FileSystem> owned = nullptr)
+      : owned_(std::move(owned)), fs_(fs), root_(std::move(root)), next_id_(first_id) {}
 
   Task<absl::Status> Put(std::string key, std::string_view bytes) override {
     THOLOS_CO_ASSIGN_OR_RETURN(const MultipartUpload upload, co_await BeginParts(std::move(key)));
@@ -145,6 +146,7 @@ class DirectoryStore final : public Store {
     co_return absl::OkStatus();
   }
 
+  const std::unique_ptr<base::FileSystem> owned_;
   base::FileSystem& fs_;
   const std::string root_;
   std::atomic<uint64_t> next_id_;
@@ -155,6 +157,12 @@ class DirectoryStore final : public Store {
 std::unique_ptr<Store> MakeDirectoryStore(base::FileSystem& fs, std::string root,
                                           base::RandomStream random) {
   return std::make_unique<DirectoryStore>(fs, std::move(root), random.Next());
+}
+
+std::unique_ptr<Store> MakeDirectoryStore(std::unique_ptr<base::FileSystem> fs, std::string root,
+                                          base::RandomStream random) {
+  base::FileSystem& files = *fs;
+  return std::make_unique<DirectoryStore>(files, std::move(root), random.Next(), std::move(fs));
 }
 
 }  // namespace tholos::backup

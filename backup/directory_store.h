@@ -13,5 +13,7 @@ namespace tholos::backup {
 // `random` makes the names of unfinished files unique among all writers.
 std::unique_ptr<Store> MakeDirectoryStore(base::FileSystem& fs, std::string root,
                                           base::RandomStream random);
+std::unique_ptr<Store> MakeDirectoryStore(std::unique_ptr<base::FileSystem> fs, std::string root,
+                                          base::RandomStream random);
 
 }  // namespace tholos::backup

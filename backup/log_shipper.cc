@@ -477,8 +477,9 @@ Task<absl::Status> LogShipper::ShipIfDue(base::MonotonicTime& due, base::Job& jo
 void LogShipper::Start() {
   context_.runner.Start({.name = "backup.log_notes", .period = kTick, .at_once = true},
                         &LogShipper::Watch, this, false);
-  context_.runner.Start({.name = "backup.log_shipping", .period = kTick, .at_once = true},
-                        &LogShipper::ShipIfDue, this, context_.clock.Now());
+  context_.runner.Start(
+      {.name = "backup.log_shipping", .is_bulk = true, .period = kTick, .at_once = true},
+      &LogShipper::ShipIfDue, this, context_.clock.Now());
 }
 
 Task<void> LogShipper::ShipTheRest() {

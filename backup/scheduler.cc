@@ -244,7 +244,11 @@ void Service::StartSchedule() {
   const base::WorkOwner owner = base::WorkOwner::Maintenance();
   started_ = context_->clock.Now();
   context_->runner.Start(
-      {.name = "backup.schedule", .period = kScheduleTick, .at_once = true, .owner = owner},
+      {.name = "backup.schedule",
+       .is_bulk = true,
+       .period = kScheduleTick,
+       .at_once = true,
+       .owner = owner},
       &Service::RunSchedule, this,
       Attempts{metrics.AddGauge(
                    "tholos_backup_last_success_timestamp_seconds",

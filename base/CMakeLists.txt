@@ -34,6 +34,8 @@ tholos_module(base
     real/io_error.cc
     real/io_ring.cc
     real/mailbox.cc
+    real/outside_calls.cc
+    real/outside_files.cc
     real/real_clock.cc
     real/real_executor.cc
     real/real_file.cc
@@ -67,6 +69,7 @@ tholos_module(base
     seal_test.cc
     secure_random_test.cc
     real/fd_watch_test.cc
+    real/outside_files_test.cc
     real/piece_size_test.cc
     real/real_executor_test.cc
     real/real_file_system_test.cc

@@ -9,6 +9,7 @@ namespace tholos::base {
 namespace {
 
 constexpr absl::Duration kPatience = absl::Minutes(1);
+constexpr absl::Duration kOverdueAfter = absl::Minutes(10);
 
 // Other errors come from peers that restart, peaks of load, and races with a change of the schema or the ring.
 bool IsLasting(const absl::Status& error) {
@@ -82,7 +83,11 @@ Task<void> Job::Run(std::shared_ptr<Job> self, Step step) {
     job.skipped_ = false;
     const MonotonicTime began = clock.Now();
     ++job.entry_->running;
+    Timer overdue;
+    if (!options.is_bulk)
+      overdue.Start(began + kOverdueAfter, [&] { job.RecordOverdue(began, clock); });
     absl::Status outcome = co_await step(job);
+    overdue.Cancel();
     --job.entry_->running;
     job.Record(std::move(outcome), began, clock);
     if (job.finished_ || job.runner_.stopping()) break;
@@ -98,6 +103,16 @@ Task<void> Job::Run(std::shared_ptr<Job> self, Step step) {
   }
   job.runner_.list_.Remove(*job.entry_, job.instance_);
   job.runner_.jobs_.remove(self);
+}
+
+void Job::RecordOverdue(MonotonicTime began, const Clock& clock) {
+  const absl::Status error = absl::DeadlineExceededError(
+      StrCat("a step has not ended after ", absl::FormatDuration(kOverdueAfter)));
+  if (failures_++ == 0) first_failure_ = began;
+  failing_ = error.code();
+  runner_.log_.Warning(options_.name.substr(0, options_.name.find('.')),
+                       StrCat("the job ", options_.name, " fails: ", error.message()));
+  runner_.list_.NoteOutcome(*entry_, instance_, error, clock.WallSeconds(), first_failure_);
 }
 
 void Job::Record(absl::Status outcome, MonotonicTime began, const Clock& clock) {

@@ -30,6 +30,8 @@ namespace tholos::base {
 
 struct JobOptions {
   std::string_view name;  // "module.work", a literal
+  // Its steps may take any time, because that grows with the data. Otherwise the job is failing once a step has taken ten minutes.
+  bool is_bulk = false;
   // The pause between two steps.
   absl::Duration period = absl::InfiniteDuration();
   bool at_once = false;   // The first step has no pause before it.
@@ -69,6 +71,7 @@ class Job {
   using Step = absl::AnyInvocable<Task<absl::Status>(Job&)>;
   static Task<void> Run(std::shared_ptr<Job> self, Step step);
   void Record(absl::Status outcome, MonotonicTime began, const Clock& clock);
+  void RecordOverdue(MonotonicTime began, const Clock& clock);
   void Wake();
 
   JobRunner& runner_;

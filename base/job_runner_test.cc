@@ -78,6 +78,21 @@ TEST_F(Jobs, AreFailingAfterAMinuteOfErrorsThatMayPass) {
   EXPECT_NE(Status().failing_for, std::nullopt);
 }
 
+TEST_F(Jobs, AreFailingWhileAStepIsOverdueUnlessTheyAreBulkWork) {
+  const auto hang = [this]() -> Task<void> { co_await trigger_.Wait(); };
+  runner_.Start({.name = "test.a", .at_once = true}, hang);
+  runner_.Start({.name = "test.bulk", .is_bulk = true, .at_once = true}, hang);
+  Pass(599);
+  EXPECT_FALSE(Status().failing_for.has_value());
+  Pass(2);
+  EXPECT_GE(Status().failing_for, absl::Minutes(10));
+  EXPECT_THAT(Status().last_error, HasSubstr("has not ended"));
+  EXPECT_FALSE(metrics_.jobs().Read(world_.clock()).at(1).failing_for.has_value());
+  trigger_.Set();
+  Pass(1);
+  EXPECT_FALSE(Status().failing_for.has_value());
+}
+
 TEST_F(Jobs, KeepTheirErrorOverASkippedStepAndEndWithASuccess) {
   int steps = 0;
   runner_.Start({.name = "test.job", .period = absl::Seconds(1), .until_ok = true}, [&](Job& job) {

@@ -167,6 +167,23 @@ void Metrics::RenderSeries(std::string* out, const std::string& name, const Seri
   StrAppend(out, name, "_count", labels, " ", total, "\n");
 }
 
+void Metrics::ReplaceSeries(Kind kind, std::string_view name, std::string_view help,
+                            const std::vector<std::pair<Labels, uint64_t>>& values) {
+  THOLOS_CHECK(kind != Kind::kHistogram && values.size() <= kSeriesPerNameMax) << name;
+  auto family = std::make_unique<Family>(Family{kind, std::string(help), {}});
+  for (const auto& [labels, value] : values) {
+    Series& series = *(family->series[labels] = std::make_unique<Series>());
+    series.labels = labels;
+    if (kind == Kind::kCounter) {
+      (series.counter = std::make_unique<Counter>())->Add(value);
+    } else {
+      (series.gauge = std::make_unique<Gauge>())->Set(static_cast<int64_t>(value));
+    }
+  }
+  const MutexLock lock(&mutex_);
+  families_[std::string(name)] = std::move(family);
+}
+
 std::string Metrics::RenderText() const {
   std::string out;
   MutexLock lock(&mutex_);

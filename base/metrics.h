@@ -86,6 +86,11 @@ class Metrics {
   Histogram& AddHistogram(std::string_view name, std::string_view help, std::vector<double> bounds,
                           Labels labels = {});
 
+  // For series that come and go: these replace all of the name at once. No instrument of that name may be added otherwise.
+  enum class Kind { kCounter, kGauge, kHistogram };
+  void ReplaceSeries(Kind kind, std::string_view name, std::string_view help,
+                     const std::vector<std::pair<Labels, uint64_t>>& values);
+
   // Prometheus text exposition format 0.0.4, sorted by name and labels.
   std::string RenderText() const;
 
@@ -93,7 +98,6 @@ class Metrics {
   JobList& jobs() const { return *jobs_; }
 
  private:
-  enum class Kind { kCounter, kGauge, kHistogram };
   struct Series;
   struct Family;
   static std::string_view KindName(Kind kind);

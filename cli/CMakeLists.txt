@@ -86,7 +86,7 @@ target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql t
 
 tholos_cold_sources(tholos_cli "nodetool/|doctor/|backup/|ring/|maintenance/|load/copy_options|options|shell/(completion|help|line_editor|shell)|view_reader")
 
-add_executable(tholos main.cc backup/backup.cc backup/backup_offline.cc bench/bench.cc maintenance/certificates.cc command_help.cc shell/cql.cc backup/import.cc backup/import_harms.cc maintenance/encryption.cc maintenance/logins.cc maintenance/purge.cc maintenance/maintenance.cc ring/metadata.cc maintenance/repair.cc maintenance/repair_control.cc ring/ring_changes.cc backup/snapshot.cc maintenance/sstable.cc ring/restarts.cc ring/status.cc maintenance/settings.cc watch/watch.cc watch/watch_output.cc doctor/commands.cc doctor/running.cc)
+add_executable(tholos main.cc backup/backup.cc backup/backup_offline.cc bench/bench.cc maintenance/certificates.cc command_help.cc shell/cql.cc backup/import.cc backup/import_harms.cc maintenance/encryption.cc maintenance/logins.cc maintenance/purge.cc maintenance/maintenance.cc ring/metadata.cc maintenance/repair.cc maintenance/repair_control.cc ring/ring_changes.cc backup/snapshot.cc maintenance/sstable.cc ring/restarts.cc ring/rolling_restart.cc ring/status.cc maintenance/settings.cc watch/watch.cc watch/watch_output.cc doctor/commands.cc doctor/running.cc)
 target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_release tholos_migrate tholos_sstable tholos_allocator CLI11::CLI11)
 
 if(THOLOS_TESTS)

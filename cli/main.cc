@@ -22,6 +22,7 @@
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
 #include "cli/ring/restarts.h"
+#include "cli/ring/rolling_restart.h"
 #include "cli/watch/watch.h"
 
 namespace {
@@ -120,6 +121,7 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddPurge(app, global);
   tholos::cli::AddEncryption(app, global);
   tholos::cli::AddMetadata(app, global);
+  tholos::cli::AddRestart(app, global);
   tholos::cli::AddCanStop(app, global);
   tholos::cli::AddUpgrade(app, global);
   tholos::cli::AddLogins(app, global);

@@ -14,21 +14,26 @@ bool IsRetriable(uint32_t code) {
 }
 
 Pipeline::Pipeline(const GlobalOptions& options, const std::string& target)
-    : timeout_ms_(static_cast<uint32_t>(absl::ToInt64Milliseconds(options.timeout()))) {
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetMaxReceiveMessageSize(-1);
-  arguments.SetMaxSendMessageSize(-1);
-  session_ = client::Session::Start(
-      channels_.Keep(client::OpenChannel(target, arguments, LoginOf(options))), target,
-      [](bool, const absl::Status&) {});
-  session_->SendAtOnce();
+    : timeout_ms_(static_cast<uint32_t>(absl::ToInt64Milliseconds(options.timeout()))),
+      channels_(LoginOf(options)),
+      session_(std::make_shared<client::Session>(
+          std::make_shared<client::Route>(target, channels_, options.timeout()), nullptr)) {
+  ScheduleSweep();
 }
 
 Pipeline::~Pipeline() {
   WaitBelow(1);
+  timers_.Stop();
   session_->Cancel();
-  session_->WaitEnded();
+  session_->AwaitStreams();
+}
+
+void Pipeline::ScheduleSweep() {
+  timers_.At(timers_.Now() + absl::Milliseconds(500), [this] {
+    session_->Sweep(timers_.Now());
+    channels_.Bury();
+    ScheduleSweep();
+  });
 }
 
 void Pipeline::Submit(v1::SessionCall call, Callback done) {
@@ -37,8 +42,11 @@ void Pipeline::Submit(v1::SessionCall call, Callback done) {
     const absl::MutexLock lock(&mutex_);
     ++open_;
   }
+  // The node's timeout begins when the call has arrived, which takes long on a slow link.
+  const base::MonotonicTime give_up =
+      timers_.Now() + absl::Milliseconds(call.timeout_ms()) + absl::Minutes(5);
   session_->Submit(
-      std::move(call), base::MonotonicTime::Infinite(),
+      std::move(call), give_up,
       [this, done = std::move(done)](const v1::SessionAnswer* answer,
                                      const client::Failure& failure) {
         if (answer != nullptr) {

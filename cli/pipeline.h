@@ -10,6 +10,7 @@
 #include "cli/options.h"
 #include "client/channels.h"
 #include "client/session.h"
+#include "client/timers.h"
 
 namespace tholos::cli {
 
@@ -32,9 +33,12 @@ class Pipeline {
   void WaitBelow(int limit);
 
  private:
+  void ScheduleSweep();
+
   const uint32_t timeout_ms_;
   client::Channels channels_;  // It outlives the session, whose channel it destroys.
   std::shared_ptr<client::Session> session_;
+  client::Timers timers_;
   absl::Mutex mutex_;
   int open_ ABSL_GUARDED_BY(mutex_) = 0;
 };

@@ -18,6 +18,7 @@ tholos_module(client
     remote_watcher.cc
     result.cc
     retry.cc
+    route.cc
     rows.cc
     session.cc
     timers.cc

@@ -289,9 +289,8 @@ void Call::OnFailure(const Failure& failure) {
   // What is only being prepared may be prepared again.
   const bool preparing = !to_prepare_.empty();
   last_ = failure.status;
-  // A stream keeps the password that it was opened with.
+  // A stream keeps the password that it was opened with, and is replaced after this error.
   if (context_.password_changes && absl::IsUnauthenticated(failure.status)) {
-    target_->session->Retire();
     pinned_.reset();
     if (!std::exchange(logged_in_again_, true)) return StepAfter(absl::Milliseconds(250));
   }

@@ -1,5 +1,7 @@
 #include "client/channels.h"
 
+#include <grpcpp/channel.h>
+
 #include <utility>
 
 namespace tholos::client {
@@ -12,22 +14,29 @@ constexpr int kMessageBytesMax = 256 << 20;
 
 }  // namespace
 
-std::shared_ptr<pb::Tholos::Stub> Channels::Open(const std::string& address) {
+bool Channels::Link::is_connected() const {
+  return channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY;
+}
+
+Channels::Link Channels::OpenLink(const std::string& address, absl::Duration first_pause) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetMaxSendMessageSize(kMessageBytesMax);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   // Calls are tried again here, where it is known what may be.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
-  // How long a connection may take to be made, and how soon the next attempt comes.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 3000);
-  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
+  // The first one is how long a connection may take to be made, which each call limits by itself.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 600'000);
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS,
+                   static_cast<int>(absl::ToInt64Milliseconds(first_pause)));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
   // A node that froze, or a network that lost the way back, sends no end of the connection.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5'000);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  return Keep(OpenChannel(address, arguments, login_));
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+  const std::shared_ptr<grpc::Channel> channel = OpenChannel(address, arguments, login_);
+  return {Keep(channel), channel.get()};
 }
 
 std::shared_ptr<pb::Tholos::Stub> Channels::Keep(const std::shared_ptr<grpc::Channel>& channel) {

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "client/login.h"
 #include "proto/tholos/v1/tholos.grpc.pb.h"
 
@@ -27,10 +28,19 @@ class Channels {
   }
   ~Channels() { Close(); }
 
+  // The stub keeps the channel alive.
+  struct Link {
+    std::shared_ptr<tholos::v1::Tholos::Stub> stub;
+    grpc::Channel* channel = nullptr;
+    // It is false again after GOAWAY.
+    bool is_connected() const;
+  };
   // On a channel of its own. Does not connect yet.
-  std::shared_ptr<tholos::v1::Tholos::Stub> Open(const std::string& address);
-  // The same for a channel with the caller's own arguments, to which nobody else has a reference.
-  std::shared_ptr<tholos::v1::Tholos::Stub> Keep(const std::shared_ptr<grpc::Channel>& channel);
+  // After a failed connection, the channel tries again after `first_pause`, and then ever less often, but at least once a second.
+  Link OpenLink(const std::string& address, absl::Duration first_pause = absl::Milliseconds(50));
+  std::shared_ptr<tholos::v1::Tholos::Stub> Open(const std::string& address) {
+    return OpenLink(address).stub;
+  }
   // An id or a name. It applies to the next calls of open channels too.
   void SetCluster(std::string cluster) { login_.pin->Set(std::move(cluster)); }
   const Login& login() const { return login_; }
@@ -41,6 +51,8 @@ class Channels {
 
  private:
   using Stub = tholos::v1::Tholos::Stub;
+  std::shared_ptr<Stub> Keep(const std::shared_ptr<grpc::Channel>& channel);
+
   struct Yard {
     std::mutex mutex;
     std::condition_variable changed;

@@ -16,10 +16,11 @@
 //
 // Connections. The client learns the nodes, and which of them keep which tokens, from the first
 // contact point that answers, and asks again every Options::topology_interval, after a change of
-// schema and when a node was lost. It keeps one stream (tholos.v1 Session) for each shard of a node, opened
-// when it is first used; calls share it and are answered in any order. A node that cannot be reached is
-// left out for 0.1 s, then 0.2 s and so on up to 5 s; so is one that is silent for 3 s, also on a new
-// connection. If no known node responds, the client asks the contact points again.
+// schema and when a node was lost. It keeps one session for each shard of a node, opened when it is first
+// used; calls share it and are answered in any order. A node that cannot be reached is left out for
+// 0.1 s, then 0.2 s and so on up to 2 s. One that is silent for 3 s is avoided until it responds again.
+// One address of a proxy or load balancer is enough (docs/guides/proxies.md).
+// If no known node responds, the client asks the contact points again.
 // If the contact point is not the address that its node advertises, as behind a forwarded port, calls go through the
 // contact points until the advertised addresses have responded.
 //
@@ -97,10 +98,11 @@ struct Options {
   // A call may take this long, everything included. What a server knows better (which replicas were
   // late) arrives up to 50 ms after the deadline; then the call ends without it.
   absl::Duration timeout = absl::Seconds(10);
-  absl::Duration connect_timeout = absl::Seconds(5);  // of Connect
-  int tries_max = 4;                                  // of a call, the first one included
-  size_t calls_max = 16384;                           // open at a time
-  size_t prepared_max = 1024;                         // statements; the least recently used goes
+  absl::Duration connect_timeout =
+      absl::Seconds(10);       // of Connect, and at most of later connections
+  int tries_max = 4;           // of a call, the first one included
+  size_t calls_max = 16384;    // open at a time
+  size_t prepared_max = 1024;  // statements; the least recently used goes
   absl::Duration topology_interval = absl::Seconds(10);
   // A role and its password, where nodes ask who one is; empty: nobody in particular.
   std::string user = {};

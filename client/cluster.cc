@@ -19,7 +19,7 @@ namespace pb = ::tholos::v1;
 
 namespace {
 
-constexpr absl::Duration kLookTimeout = absl::Seconds(2);
+constexpr absl::Duration kIdleSweep = absl::Seconds(1);
 // After a node was lost or the schema has changed: for what belongs together to have happened.
 constexpr absl::Duration kLookSoon = absl::Milliseconds(50);
 
@@ -130,7 +130,6 @@ std::optional<size_t> Choose(const std::vector<Candidate>& candidates, uint64_t 
 struct Cluster::Look {
   std::string address;
   std::shared_ptr<pb::Tholos::Stub> stub;
-  std::shared_ptr<Connection> suspect;
   std::shared_ptr<Connection> unknown;
   int64_t asked_micros = 0;
   grpc::ClientContext context;
@@ -145,8 +144,10 @@ absl::StatusOr<std::shared_ptr<Cluster>> Cluster::Connect(Options options, Timer
                                                           Channels& channels) {
   std::shared_ptr<Cluster> cluster(new Cluster(options, timers, channels));
   FirstLook first(channels, cluster->clock_);
+  const base::MonotonicTime began = timers.Now();
   THOLOS_ASSIGN_OR_RETURN(Topology topology,
                           first.Run(options.contact_points, options.connect_timeout));
+  cluster->connected_in_ = timers.Now() - began;
   const auto known = [&](const Node& node) { return node.datacenter == options.datacenter; };
   if (options.datacenter.empty()) {
     cluster->options_.datacenter = topology.datacenter();
@@ -163,6 +164,7 @@ absl::StatusOr<std::shared_ptr<Cluster>> Cluster::Connect(Options options, Timer
     if (connection->address() == first.answered_by()) connection->NoteProbed(datacenter);
   cluster->ProbeUnknownAddresses();
   cluster->ScheduleLook(cluster->options_.topology_interval);
+  cluster->ScheduleSweep();
   return cluster;
 }
 
@@ -185,7 +187,9 @@ void Cluster::Install(Topology topology) {
       if (old->connections[i]->address() == address) connection = old->connections[i];
     }
     if (connection == nullptr) {
-      connection = std::make_shared<Connection>(address, channels_, [weak = weak_from_this()] {
+      auto route = std::make_shared<Route>(address, channels_, options_.connect_timeout);
+      route->NoteConnecting(connected_in_);
+      connection = std::make_shared<Connection>(std::move(route), [weak = weak_from_this()] {
         if (const auto self = weak.lock()) self->LookSoon();
       });
       if (is_indirect_ && old != nullptr) LookSoon();
@@ -226,9 +230,8 @@ std::optional<Cluster::Target> Cluster::Pick(
     const bool contact = i >= nodes.size();
     const std::string& where = probed.has_value() ? *probed : nodes[i].datacenter;
     candidates[i] = {.usable = connection->available(now) &&
-
                                std::find(tried.begin(), tried.end(), connection) == tried.end(),
-                     .up = contact || nodes[i].up,
+                     .up = (contact || nodes[i].up) && !connection->is_silent(),
                      .local = where == options_.datacenter,
                      .open = connection->open(),
                      .contact = contact};
@@ -269,6 +272,17 @@ void Cluster::Sweep(base::MonotonicTime now) {
   }
 }
 
+// While calls are open, the client sweeps more often.
+void Cluster::ScheduleSweep() {
+  timers_.At(timers_.Now() + kIdleSweep, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->Sweep(self->timers_.Now());
+    self->channels_.Bury();
+    self->ScheduleSweep();
+  });
+}
+
 void Cluster::LookSoon() {
   {
     base::MutexLock lock(&mutex_);
@@ -306,18 +320,18 @@ void Cluster::ProbeUnknownAddresses() {
   const std::shared_ptr<const View> view = this->view();
   for (const auto& connection : view->connections)
     if (!connection->probed_datacenter().has_value())
-      LookAt(connection->address(), nullptr, nullptr, connection);
+      LookAt(connection->address(), nullptr, connection);
 }
 
 void Cluster::LookAt(const std::string& address, std::shared_ptr<pb::Tholos::Stub> stub,
-                     std::shared_ptr<Connection> suspect, std::shared_ptr<Connection> unknown) {
+                     std::shared_ptr<Connection> unknown) {
   std::lock_guard lock(looks_mutex_);
-  const std::pair key(address, suspect != nullptr || unknown != nullptr);
+  const std::pair key(address, unknown != nullptr);
   if (closed_ || looks_.contains(key)) return;
   auto* look = new Look{address, stub == nullptr ? channels_.Open(address) : std::move(stub),
-                        std::move(suspect), std::move(unknown), clock_.OwnMicros()};
+                        std::move(unknown), clock_.OwnMicros()};
   looks_[key] = look;
-  SetDeadline(kLookTimeout, &look->context);
+  SetDeadline(options_.connect_timeout, &look->context);
   if (look->unknown == nullptr) look->request.set_known_version(view()->topology.version());
   look->stub->async()->GetTopology(
       &look->context, &look->request, &look->response,
@@ -341,14 +355,12 @@ void Cluster::EndLook(Look* look, const grpc::Status& status) {
   // A node of another cluster has another version.
   if (status.ok() && look->response.version() == view()->topology.version())
     clock_.Follow(look->response.time_micros(), look->asked_micros);
-  if (look->unknown == nullptr && (status.error_code() == grpc::DEADLINE_EXCEEDED ||
-                                   status.error_code() == grpc::UNAVAILABLE)) {
+  if (look->unknown == nullptr &&
+      (status.error_code() == grpc::DEADLINE_EXCEEDED || status.error_code() == grpc::UNAVAILABLE))
     look_failed_ = true;
-    if (look->suspect != nullptr) look->suspect->BreakIfSilent();
-  }
   {
     std::lock_guard lock(looks_mutex_);
-    looks_.erase({look->address, look->suspect != nullptr || look->unknown != nullptr});
+    looks_.erase({look->address, look->unknown != nullptr});
     looks_changed_.notify_all();
   }
   delete look;

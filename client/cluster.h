@@ -50,7 +50,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   struct Options {
     std::vector<std::string> contact_points;  // HOST:PORT
     std::string datacenter;
-    absl::Duration connect_timeout;
+    absl::Duration connect_timeout;  // also of each later look
     absl::Duration topology_interval;
   };
   // See Client::Connect.
@@ -86,11 +86,11 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   void Install(Topology topology);
   std::vector<std::shared_ptr<Connection>> AllConnections() const;
   void ScheduleLook(absl::Duration in);
+  void ScheduleSweep();
   void StartLook();
   void ProbeUnknownAddresses();
   // Without a stub, it opens a new connection. With `unknown`, it only finds out whether that one leads to the cluster.
   void LookAt(const std::string& address, std::shared_ptr<tholos::v1::Tholos::Stub> stub,
-              std::shared_ptr<Connection> suspect = nullptr,
               std::shared_ptr<Connection> unknown = nullptr);
   void EndLook(Look* look, const grpc::Status& status);
 
@@ -98,7 +98,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Timers& timers_;
   Channels& channels_;
   ClusterClock clock_;
-  bool is_indirect_ = false;  // set by Connect
+  // Connect sets these.
+  bool is_indirect_ = false;
+  absl::Duration connected_in_;
   std::atomic<uint64_t> turn_{0};
   mutable base::Mutex mutex_;
   std::shared_ptr<const View> view_ ABSL_GUARDED_BY(mutex_);

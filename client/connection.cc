@@ -11,19 +11,16 @@ namespace tholos::client {
 namespace {
 
 constexpr absl::Duration kFirstPause = absl::Milliseconds(100);
-constexpr absl::Duration kLongestPause = absl::Seconds(5);
+constexpr absl::Duration kLongestPause = absl::Seconds(2);
 
 }  // namespace
 
-Connection::Connection(std::string address, Channels& channels, absl::AnyInvocable<void()> lost)
-    : address_(std::move(address)),
-      channels_(channels),
-      lost_(std::move(lost)),
-      stub_(channels.Open(address_)) {}
+Connection::Connection(std::shared_ptr<Route> route, absl::AnyInvocable<void()> lost)
+    : route_(std::move(route)), lost_(std::move(lost)) {}
 
 std::shared_ptr<tholos::v1::Tholos::Stub> Connection::stub() const {
-  base::MutexLock lock(&mutex_);
-  return stub_;
+  const base::MutexLock lock(&mutex_);
+  return closed_ ? nullptr : route_->Use(clock_.Now()).stub;
 }
 
 std::optional<std::string> Connection::probed_datacenter() const {
@@ -34,6 +31,7 @@ std::optional<std::string> Connection::probed_datacenter() const {
 void Connection::NoteProbed(std::string datacenter) {
   base::MutexLock lock(&mutex_);
   probed_datacenter_ = std::move(datacenter);
+  probe_at_.reset();
 }
 
 Connection::~Connection() {
@@ -54,19 +52,20 @@ size_t Connection::open() const {
   return calls;
 }
 
-bool Connection::IsAvailable(base::MonotonicTime now) const {
-  return !closed_ && now >= back_at_ && (sessions_[0] == nullptr || sessions_[0]->alive());
+bool Connection::available(base::MonotonicTime now) const {
+  const base::MutexLock lock(&mutex_);
+  return !closed_ && now >= back_at_;
 }
 
-bool Connection::available(base::MonotonicTime now) const {
-  base::MutexLock lock(&mutex_);
-  return IsAvailable(now);
+bool Connection::is_silent() const {
+  const base::MutexLock lock(&mutex_);
+  return probe_at_.has_value();
 }
 
 std::shared_ptr<Session> Connection::UseSession(base::MonotonicTime now,
                                                 std::optional<data::Token> token) {
   base::MutexLock lock(&mutex_);
-  if (!IsAvailable(now)) return nullptr;
+  if (closed_ || now < back_at_) return nullptr;
   std::optional<int> shard;
   if (token.has_value() && sessions_[0] != nullptr) {
     const Session::Shard first = sessions_[0]->shard();
@@ -76,56 +75,40 @@ std::shared_ptr<Session> Connection::UseSession(base::MonotonicTime now,
   const size_t slot = shard.has_value() ? static_cast<size_t>(*shard) + 1 : 0;
   if (sessions_.size() <= slot) sessions_.resize(slot + 1);
   std::shared_ptr<Session>& session = sessions_[slot];
-  if (session != nullptr) return session->alive() ? session : nullptr;
-  // A new channel has the present certificates.
-  if (slot == 0 && failures_ > 0 && channels_.login().credentials != nullptr)
-    stub_ = channels_.Open(address_);
-  session = Session::Start(
-      stub_, address_,
-      [weak = weak_from_this(), slot](bool connected, const absl::Status& why) {
-        if (const auto self = weak.lock()) self->OnEnded(slot, connected, why);
-      },
-      shard);
-  return session;
+  if (session != nullptr) return session;
+  const auto lost = [weak = weak_from_this()](const Session::Loss& loss) {
+    if (const auto self = weak.lock()) self->OnLost(loss);
+  };
+  return session = std::make_shared<Session>(route_, lost, shard);
 }
 
-void Connection::OnEnded(size_t slot, bool connected, const absl::Status& why) {
+void Connection::OnLost(const Session::Loss& loss) {
   {
-    base::MutexLock lock(&mutex_);
-    sessions_[slot].reset();
+    const base::MutexLock lock(&mutex_);
     if (closed_) return;
-    // Only the first stream counts failures, because the others fail together with it.
-    failures_ = connected || slot != 0 ? 1 : failures_ + 1;
-    const absl::Duration pause = base::Backoff(kFirstPause, kLongestPause, failures_);
-    back_at_ = std::max(back_at_, clock_.Now() + pause);
-    last_end_ = why;
+    const base::MonotonicTime now = clock_.Now();
+    // The streams of one connection fail together, and count once.
+    if (now >= back_at_) {
+      failures_ = loss.was_heard ? 1 : failures_ + 1;
+      back_at_ = now + base::Backoff(kFirstPause, kLongestPause, failures_);
+    }
+    if (loss.is_silent) probe_at_ = now;
+    last_end_ = loss.why;
   }
   lost_();
 }
 
 bool Connection::Sweep(base::MonotonicTime now) {
   bool heard = false;
-  for (const auto& session : OpenSessions()) {
-    session->Sweep(now);
-    heard |= session->TakeHeard();
-  }
-  const bool waits = open() > 0;
-  base::MutexLock lock(&mutex_);
-  if (heard) probe_at_.reset();
-  const bool due = waits && probe_at_.has_value() && now >= *probe_at_;
-  if (due || (waits && !probe_at_.has_value())) probe_at_ = now + absl::Seconds(1);
-  silent_ = due || (silent_ && !heard);
-  return due;
-}
-
-void Connection::BreakIfSilent() {
-  {
-    base::MutexLock lock(&mutex_);
-    if (!std::exchange(silent_, false)) return;
-    back_at_ = clock_.Now() + kLongestPause;
+  for (const auto& session : OpenSessions()) heard |= session->Sweep(now);
+  const base::MutexLock lock(&mutex_);
+  if (heard && now >= back_at_) {
+    failures_ = 0;
     probe_at_.reset();
   }
-  for (const auto& session : OpenSessions()) session->Cancel();
+  if (!probe_at_.has_value() || now < *probe_at_) return false;
+  probe_at_ = now + absl::Seconds(1);
+  return true;
 }
 
 absl::Status Connection::last_end() const {
@@ -140,7 +123,7 @@ void Connection::Close() {
   }
   const std::vector<std::shared_ptr<Session>> sessions = OpenSessions();
   for (const auto& session : sessions) session->Cancel();
-  for (const auto& session : sessions) session->WaitEnded();
+  for (const auto& session : sessions) session->AwaitStreams();
 }
 
 }  // namespace tholos::client

@@ -1,5 +1,7 @@
 #include "client/remote_watcher.h"
 
+#include <grpcpp/completion_queue.h>
+
 #include <algorithm>
 #include <condition_variable>
 #include <mutex>
@@ -9,6 +11,8 @@
 #include "base/status_macros.h"
 #include "client/channels.h"
 #include "client/messages.h"
+#include "client/route.h"
+#include "proto/session_shards.h"
 
 namespace tholos::client {
 namespace {
@@ -16,6 +20,9 @@ namespace {
 namespace pb = ::tholos::v1;
 
 constexpr absl::Duration kTopologyInterval = absl::Seconds(3);
+constexpr uint32_t kHeartbeatSeconds = 30;
+// Without notices, a watch has only its heartbeats.
+constexpr absl::Duration kQuietWatchTime = absl::Seconds(10 * kHeartbeatSeconds);
 
 absl::Status StatusOfCall(const grpc::Status& status) {
   return {static_cast<absl::StatusCode>(status.error_code()),
@@ -33,6 +40,74 @@ Change::Bound BoundFrom(const pb::RangeBound& message) {
   for (const pb::Value& value : message.values()) bound.values.push_back(value.cql());
   return bound;
 }
+
+// A call of Watch that ends when its node is silent or not ready, or its connection has got GOAWAY.
+class WatchStream {
+ public:
+  // `context` and `link` outlive it.
+  WatchStream(const Channels::Link& link, grpc::ClientContext* context,
+              const pb::WatchRequest& request)
+      : link_(link), context_(context) {
+    context_->AddMetadata(kNoticesHeader, "1");
+    reader_ = link.stub->AsyncWatch(context_, request, &completions_, this);
+  }
+  WatchStream(const WatchStream&) = delete;
+  WatchStream& operator=(const WatchStream&) = delete;
+  ~WatchStream() {
+    context_->TryCancel();
+    completions_.Shutdown();
+    void* tag = nullptr;
+    for (bool ok = false; completions_.Next(&tag, &ok);) {
+    }
+  }
+
+  // It is not called again after an error.
+  absl::Status Read(pb::WatchResponse* response) {
+    bool is_open = std::exchange(has_started_, true) || Await();
+    while (is_open) {
+      reader_->Read(response, this);
+      if (!Await()) break;
+      gets_notices_ |= response->has_notice();
+      allowance_ =
+          gets_notices_ && !response->notice().large_response() ? kSilenceMax : kQuietWatchTime;
+      if (!response->has_notice()) return absl::OkStatus();
+      if (response->notice().leave()) return absl::UnavailableError("the node is not ready");
+      if (!link_.is_connected()) return absl::UnavailableError("the connection is closing");
+    }
+    if (is_silent_) return absl::UnavailableError("the node is silent");
+    grpc::Status status;
+    reader_->Finish(&status, this);
+    Await();
+    return status.ok() ? absl::UnavailableError("the node has ended the watch")
+                       : StatusOfCall(status);
+  }
+
+ private:
+  // It waits in steps, so that time in which this process has not run does not count.
+  bool Await() {
+    void* tag = nullptr;
+    bool ok = false;
+    for (absl::Duration left = allowance_;; left -= absl::Seconds(1)) {
+      if (left <= absl::ZeroDuration()) {
+        is_silent_ = true;
+        context_->TryCancel();
+      }
+      const gpr_timespec step =
+          gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_seconds(1, GPR_TIMESPAN));
+      if (completions_.AsyncNext(&tag, &ok, step) != grpc::CompletionQueue::TIMEOUT)
+        return ok && !is_silent_;
+    }
+  }
+
+  const Channels::Link& link_;
+  grpc::ClientContext* const context_;
+  grpc::CompletionQueue completions_;
+  std::unique_ptr<grpc::ClientAsyncReader<pb::WatchResponse>> reader_;
+  absl::Duration allowance_ = kSilenceMax;
+  bool has_started_ = false;
+  bool gets_notices_ = false;
+  bool is_silent_ = false;
+};
 
 class RemoteWatcher final : public Watcher {
  public:
@@ -70,12 +145,21 @@ class RemoteWatcher final : public Watcher {
   // It tries each node at least once.
   absl::StatusOr<ChangeBatch> ReadWithin(absl::Duration outage_max) {
     base::MonotonicTime first_failure;
+    std::string reason;
+    // An address that has responded may be that of a load balancer, which leads to the other nodes too.
+    constexpr size_t kRepeatsMax = 4;
+    size_t repeats = 0;
     for (size_t failures = 1;; ++failures) {
       absl::StatusOr<ChangeBatch> batch = Read();
       if (batch.ok()) return batch;
+      const bool repeats_address = std::exchange(has_responded_, false) && repeats < kRepeatsMax;
+      repeats += repeats_address ? 1 : 0;
       Disconnect();
       if (failures == 1) first_failure = clock_.Now();
-      const bool all_tried = failures >= targets_.size();
+      // At the start, the first address is the likeliest to work. The others may never have led anywhere.
+      if (failures == 1 || outage_max != absl::ZeroDuration())
+        reason = std::string(batch.status().message());
+      const bool all_tried = failures >= targets_.size() + repeats;
       const bool gives_up = !MayResumeAfter(batch.status()) ||
                             (all_tried && clock_.Now() >= first_failure + outage_max);
       std::unique_lock lock(mutex_);
@@ -83,11 +167,12 @@ class RemoteWatcher final : public Watcher {
                             [this] { return cancelled_; }))
         return absl::CancelledError("the watch was cancelled");
       if (gives_up)
-        return MayResumeAfter(batch.status()) ? absl::UnavailableError(batch.status().message())
-                                              : batch.status();
+        return MayResumeAfter(batch.status()) ? absl::UnavailableError(reason) : batch.status();
       lock.unlock();
       if (failures == 1 && on_interruption_ != nullptr) on_interruption_(batch.status());
-      ++turn_;
+      if (!repeats_address) ++turn_;
+      patience_ = std::min(*statement_.timeout,
+                           kSilenceMax * (1 + ((failures - repeats) / targets_.size())));
     }
   }
 
@@ -96,7 +181,7 @@ class RemoteWatcher final : public Watcher {
     context_ = std::make_unique<grpc::ClientContext>();
     if (unary)
       context_->set_deadline(std::chrono::system_clock::now() +
-                             absl::ToChronoMilliseconds(*statement_.timeout));
+                             absl::ToChronoMilliseconds(patience_));
     if (cancelled_) context_->TryCancel();
     return context_.get();
   }
@@ -107,7 +192,7 @@ class RemoteWatcher final : public Watcher {
     // The login of a socket file holds nowhere else.
     if (targets_[turn_].starts_with("unix:")) return absl::OkStatus();
     pb::Topology topology;
-    THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->GetTopology(context, {}, &topology)));
+    THOLOS_RETURN_IF_ERROR(StatusOfCall(link_.stub->GetTopology(context, {}, &topology)));
     ClusterPin& pin = *channels_.login().pin;
     pin.SetIfEmpty(topology.cluster_id());
     if (pin.Get() != topology.cluster_id())
@@ -130,7 +215,7 @@ class RemoteWatcher final : public Watcher {
     request.set_query(statement_.text);
     request.set_keyspace(*statement_.keyspace);
     pb::PrepareResponse response;
-    THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->Prepare(NewContext(true), request, &response)));
+    THOLOS_RETURN_IF_ERROR(StatusOfCall(link_.stub->Prepare(NewContext(true), request, &response)));
     THOLOS_ASSIGN_OR_RETURN(const auto prepared, PreparedFrom(response));
     THOLOS_ASSIGN_OR_RETURN(BoundStatement bound, BindValues(*prepared, statement_));
     return std::move(bound.raw_values);
@@ -138,8 +223,9 @@ class RemoteWatcher final : public Watcher {
 
   absl::Status Connect() {
     turn_ %= targets_.size();
-    stub_ = channels_.Open(targets_[turn_]);
+    link_ = channels_.OpenLink(targets_[turn_]);
     THOLOS_RETURN_IF_ERROR(LearnNodes(NewContext(true)));
+    has_responded_ = true;
     pb::WatchRequest request;
     THOLOS_ASSIGN_OR_RETURN(*request.mutable_raw_values(), EncodeValues());
     request.set_query(statement_.text);
@@ -148,9 +234,9 @@ class RemoteWatcher final : public Watcher {
     request.set_cursor(options_.cursor);
     request.set_snapshot(options_.snapshot);
     request.set_row_format(pb::ROW_FORMAT_RAW);
-    request.set_heartbeat_seconds(30);
+    request.set_heartbeat_seconds(kHeartbeatSeconds);
     request.set_row_bytes_max(options_.row_bytes_max);
-    reader_ = stub_->Watch(NewContext(false), request);
+    reader_ = std::make_unique<WatchStream>(link_, NewContext(false), request);
     return absl::OkStatus();
   }
 
@@ -159,7 +245,7 @@ class RemoteWatcher final : public Watcher {
     if (context_ != nullptr) context_->TryCancel();
     reader_.reset();
     context_.reset();
-    stub_.reset();
+    link_ = {};
     channels_.Bury();
   }
 
@@ -171,10 +257,7 @@ class RemoteWatcher final : public Watcher {
       LearnNodes(&context).IgnoreError();  // The stream reports a failure of its node.
     }
     pb::WatchResponse response;
-    if (!reader_->Read(&response)) {
-      THOLOS_RETURN_IF_ERROR(StatusOfCall(reader_->Finish()));
-      return absl::UnavailableError("the node has ended the watch");
-    }
+    THOLOS_RETURN_IF_ERROR(reader_->Read(&response));
     if (columns_ == nullptr || !response.columns().empty()) {
       THOLOS_ASSIGN_OR_RETURN(columns_, ColumnsFrom(response.columns()));
       key_sizes_ = {response.partition_key_size(), response.clustering_key_size()};
@@ -207,8 +290,11 @@ class RemoteWatcher final : public Watcher {
   std::vector<std::string> targets_;
   std::string datacenter_;
   size_t turn_ = 0;
+  bool has_responded_ = false;  // on the present connection
   const Statement statement_;
   WatchOptions options_;
+  // Of each call that connects. When the watch resumes, it begins short, so that a node that hangs costs little.
+  absl::Duration patience_ = *statement_.timeout;
   const base::RealClock clock_;
   base::MonotonicTime learned_at_;
   std::function<void(const absl::Status&)> on_interruption_;
@@ -217,8 +303,8 @@ class RemoteWatcher final : public Watcher {
   Columns columns_;
   std::pair<size_t, size_t> key_sizes_;
   std::vector<std::string> static_columns_;
-  std::shared_ptr<pb::Tholos::Stub> stub_;
-  std::unique_ptr<grpc::ClientReader<pb::WatchResponse>> reader_;
+  Channels::Link link_;
+  std::unique_ptr<WatchStream> reader_;
 
   std::mutex mutex_;
   std::condition_variable changed_;

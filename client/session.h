@@ -1,52 +1,51 @@
-// One tholos.v1 Session stream to a node: many calls in flight, answered in any order. What is
-// submitted while a message is being written goes out together as the next one.
+// Session: many calls in flight to one shard of a node, answered in any order. What is submitted while a message is being written goes
+// out together as the next one.
 //
-//   Start ── waiting ──────► connected ─────► ended
-//            calls queue up  (the node's      every open call has failed; later ones fail at once
-//            here            metadata came)
+// The calls travel in streams of tholos.v1 Session, each of which is a lease (docs/guides/proxies.md):
 //
-// Nothing is written before the stream is connected, so a call of a stream that never was is known
-// not to have been sent. A caller that does not need to know this says SendAtOnce.
+//   opening ──> takes calls ──> closed for writes ──> ended
+//   calls       until it is too large or too old, or its     Its unanswered calls fail, and the
+//   queue up    channel is replaced or has got GOAWAY        next call opens another stream.
+//
+// No call is written before its stream has a connection, so a failure to connect is known to have had no effect.
 #pragma once
-
-#include <grpcpp/client_context.h>
-#include <grpcpp/support/client_callback.h>
 
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <string>
+#include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
-#include "base/mutex.h"
-#include "base/time.h"
+#include "base/real/real_clock.h"
 #include "client/retry.h"
-#include "proto/tholos/v1/tholos.grpc.pb.h"
+#include "client/route.h"
 
 namespace tholos::client {
 
-// Thread-safe. Lives, whoever lets go of it, until gRPC is done with it.
-class Session
-    : public grpc::ClientBidiReactor<tholos::v1::SessionRequest, tholos::v1::SessionResponse> {
+// Thread-safe. It is held by a shared_ptr, also by its streams.
+class Session : public std::enable_shared_from_this<Session> {
  public:
   // Called once a call, on one of gRPC's threads, the timers' thread, or inside Submit: with the
   // answer, whose parts may be moved out, or else with null and the failure.
   using Done = absl::AnyInvocable<void(tholos::v1::SessionAnswer*, const Failure&)>;
-  // Called once, after all calls were told: whether the stream ever was connected, and why it
-  // ended.
-  using Ended = absl::AnyInvocable<void(bool, const absl::Status&)>;
+  // A stream has ended because the address could not be reached, or has fallen silent.
+  struct Loss {
+    absl::Status why;
+    bool was_heard = false;
+    bool is_silent = false;
+  };
+  using Lost = std::function<void(const Loss&)>;
 
-  // `stub` must come from Channels. `address` is what messages name the node by. Without a `shard`, the node chooses one.
-  static std::shared_ptr<Session> Start(std::shared_ptr<tholos::v1::Tholos::Stub> stub,
-                                        std::string address, Ended ended,
-                                        std::optional<int> shard = std::nullopt);
+  // `lost` may be null. It is called before the stream's calls fail. Without a `shard`, the node chooses one.
+  Session(std::shared_ptr<Route> route, Lost lost, std::optional<int> shard = std::nullopt);
 
-  // The node's shard that runs this stream. Until the node has reported it, this is 0 of 1.
+  // The node's shard that runs this session. Until the node has reported it, this is 0 of 1.
   struct alignas(8) Shard {
     int index;
     int count;
@@ -54,67 +53,55 @@ class Session
   Shard shard() const { return shard_.load(std::memory_order_relaxed); }
   int sharding_bits() const { return sharding_bits_; }
 
-  // Before the first Submit. A proxy may hold the node's metadata back until there is a response.
-  void SendAtOnce();
   void Submit(tholos::v1::SessionCall call, base::MonotonicTime give_up, Done done);
-  // Fails the calls whose time to give up has come: kDeadlineExceeded.
-  void Sweep(base::MonotonicTime now);
-  // Ends the stream. WaitEnded returns once Ended was called.
-  void Cancel() { context_.TryCancel(); }
-  void WaitEnded();
-  // It takes no more calls, and ends once those that are open have their answers.
-  void Retire();
-
+  // Fails the calls whose time to give up has come, and ends streams that are old or silent. Call it at least once a second.
+  // Returns whether a response has come since the last time.
+  bool Sweep(base::MonotonicTime now);
+  // Fails all calls, now and later. AwaitStreams returns when gRPC has let go of the streams.
+  void Cancel();
+  void AwaitStreams();
   size_t open() const { return open_count_.load(std::memory_order_relaxed); }
-  // Whether a response has come since the last call of this.
-  bool TakeHeard() { return heard_.exchange(false, std::memory_order_relaxed); }
-  bool alive() const { return alive_.load(std::memory_order_relaxed); }
-
-  // gRPC calls these as the stream goes on.
-  void OnReadInitialMetadataDone(bool ok) override;
-  void OnReadDone(bool ok) override;
-  void OnWriteDone(bool ok) override;
-  void OnDone(const grpc::Status& status) override;
 
  private:
+  class Stream;
   struct Open {
     base::MonotonicTime give_up;
     Done done;
+    size_t bytes = 0;
+    Stream* stream = nullptr;  // null until it is sent
   };
   using Calls = absl::flat_hash_map<uint64_t, Open>;
 
-  Session(std::shared_ptr<tholos::v1::Tholos::Stub> stub, std::string address, Ended ended);
-  // Under the lock: whether the caller must start a write (of request_), or let go of the stream.
-  bool TakeQueued() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool TakeHold() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  Failure FailureOf(bool sent, const grpc::Status& status, bool connected) const;
+  // Releases the lock, and starts the next write or stream if there is one to start.
+  void Proceed(std::unique_lock<std::mutex> lock);
+  void OnResponse(Stream& stream, tholos::v1::SessionResponse& response);
+  void OnEnded(Stream& stream, const grpc::Status& status);
+  // These require the lock.
+  bool FillRequest();
+  void CloseCurrent();
+  Done Remove(Calls::iterator call);
 
-  const std::shared_ptr<tholos::v1::Tholos::Stub> stub_;
-  const std::string address_;
-  std::shared_ptr<Session> self_;  // until OnDone
-  grpc::ClientContext context_;
-  tholos::v1::SessionRequest request_;    // gRPC's while a write is under way
-  tholos::v1::SessionResponse response_;  // gRPC's while a read is under way
+  const std::shared_ptr<Route> route_;
+  const Lost lost_;
+  const base::RealClock clock_;
   std::atomic<size_t> open_count_{0};
-  std::atomic<bool> alive_{true};
-  std::atomic<bool> heard_{false};
   std::atomic<Shard> shard_{Shard{0, 1}};
   std::atomic<int> sharding_bits_{0};
-  base::Mutex mutex_;
-  Calls open_ ABSL_GUARDED_BY(mutex_);
-  tholos::v1::SessionRequest queued_ ABSL_GUARDED_BY(mutex_);
-  uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = 1;
-  uint64_t sent_up_to_ ABSL_GUARDED_BY(mutex_) = 0;  // ids that were given to gRPC
-  bool sends_at_once_ ABSL_GUARDED_BY(mutex_) = false;
-  bool connected_ ABSL_GUARDED_BY(mutex_) = false;
-  bool writing_ ABSL_GUARDED_BY(mutex_) = false;
-  bool reads_ended_ ABSL_GUARDED_BY(mutex_) = false;
-  bool held_ ABSL_GUARDED_BY(mutex_) = true;  // gRPC keeps the stream for whoever submits
-  absl::Status end_ ABSL_GUARDED_BY(mutex_);  // not OK: ended
-  Ended ended_;
-  std::mutex ended_mutex_;
-  std::condition_variable ended_changed_;
-  bool has_ended_ = false;  // under ended_mutex_
+  std::atomic<int> delivering_{
+      0};  // responses whose callbacks run, which keeps further ones from being read
+
+  std::mutex mutex_;  // of all below, and of the streams' state
+  std::condition_variable stream_ended_;
+  std::optional<int> wanted_shard_;
+  Calls open_;
+  std::deque<tholos::v1::SessionCall> queued_;
+  size_t sent_bytes_ = 0;  // of the open calls
+  uint64_t next_id_ = 1;
+  std::vector<Stream*> streams_;  // oldest first
+  Stream* current_ = nullptr;     // It takes calls.
+  base::MonotonicTime swept_at_ = clock_.Now();
+  bool heard_ = false;
+  bool is_cancelled_ = false;
 };
 
 }  // namespace tholos::client

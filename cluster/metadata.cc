@@ -75,6 +75,14 @@ absl::Status Put(const ChangeRoles& change, Metadata* next) { return PutRoles(ch
 absl::Status Put(const SetAccess& set, Metadata* next) { return PutAccess(set, next); }
 absl::Status Put(const SetMasterKey& set, Metadata* next) { return PutMasterKey(set, next); }
 
+absl::Status Put(const SetStopLease& set, Metadata* next) {
+  if (set.lease.epoch != next->stop_lease.epoch)
+    return absl::AbortedError("another stop has been reserved since");
+  next->stop_lease = set.lease;
+  next->stop_lease.epoch = next->epoch;
+  return absl::OkStatus();
+}
+
 absl::Status Put(const SetBackups& set, Metadata* next) {
   if (!feature::kBackups.WasOnAt(next->FormatLevel()))
     return Refused("finish the rolling upgrade first");

@@ -108,6 +108,20 @@ struct RingChange {
   friend bool operator==(const RingChange&, const RingChange&) = default;
 };
 
+// Who may stop now (node/health/stop_lease.h).
+struct StopLease {
+  using Generations = std::map<ring::NodeId, int64_t>;  // as in gossip
+
+  uint64_t epoch = 0;  // of its last change
+  Generations
+      nodes;  // It is over when each of these has a later generation. None: nobody holds it.
+  uint32_t seconds = 0;
+  bool restarts = false;  // The nodes restart themselves.
+  // The last `tholos restart` is to go on with those of these that have no later generation.
+  Generations planned;
+  friend bool operator==(const StopLease&, const StopLease&) = default;
+};
+
 void PutMember(std::string* out, const Member& member);
 // What is malformed makes the reader fail.
 Member TakeMember(base::Reader* in);
@@ -144,6 +158,7 @@ struct Metadata {
   // The ids of the master keys that the nodes have used, the present one last. It is empty unless the cluster encrypts.
   std::vector<uint64_t> master_keys;
   int64_t encrypted_micros = 0;  // since when it does
+  StopLease stop_lease;
 
   // A node that is no member yet must demand as much as any.
   Access AccessOf(const ring::NodeId& id) const;
@@ -304,10 +319,14 @@ struct SetMasterKey {
   std::optional<uint64_t> key;
   int64_t micros = 0;
 };
+// Replaces Metadata::stop_lease, if that still has this epoch.
+struct SetStopLease {
+  StopLease lease;
+};
 using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
                             CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse,
                             SetBackups, StoreSettings, SetWeight, GiveWay, RemoveUnattended,
-                            ChangeRoles, SetAccess, SetMasterKey>;
+                            ChangeRoles, SetAccess, SetMasterKey, SetStopLease>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {
@@ -342,7 +361,7 @@ absl::Status PutMove(const Move& move, Metadata* next);
 absl::Status PutRebuild(const Rebuild& rebuild, Metadata* next);
 absl::Status PutPreempt(const Preempt& preempt, Metadata* next);
 absl::Status PutExcuse(const Excuse& excuse, Metadata* next);
-// What Apply does for roles (metadata_roles.cc). The first refuses their entries below level 14.
+// What Apply does for roles (metadata_roles.cc). The first refuses their entries and SetStopLease below level 14.
 absl::Status CheckRolesLevel(const Metadata& now, const Change& change);
 absl::Status PutRoles(const ChangeRoles& change, Metadata* next);
 void FollowSchemaWithRoles(const data::Schema& before, const RoleEdits& grants, Metadata* next);

@@ -8,6 +8,7 @@
 #include "base/uuid_coding.h"
 #include "cluster/intent_codec.h"
 #include "cluster/metadata.h"
+#include "cluster/stop_lease_codec.h"
 #include "cluster/token_coding.h"
 #include "data/schema/type_history.h"
 
@@ -45,6 +46,7 @@ enum class ChangeKind : uint8_t {
   kChangeRoles = 23,  // from here on since format level 14
   kSetAccess = 24,
   kSetMasterKey = 25,
+  kSetStopLease = 26,
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -457,6 +459,10 @@ struct Encoder {
     base::PutVarint(out, set.key.has_value() ? 1 : 0);
     if (set.key.has_value()) base::PutFixed64(out, *set.key);
   }
+  void operator()(const SetStopLease& set) const {
+    Begin(ChangeKind::kSetStopLease);
+    PutStopLease(out, set.lease);
+  }
 };
 
 Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
@@ -545,6 +551,8 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
     case ChangeKind::kSetAccess:
       return SetAccess{TakeAccess(in),
                        in->AtEnd() ? std::nullopt : std::optional(base::TakeUuid(in))};
+    case ChangeKind::kSetStopLease:
+      return SetStopLease{TakeStopLease(in)};
     case ChangeKind::kSetMasterKey: {
       const int64_t micros = in->SignedVarint();
       return SetMasterKey{in->Varint() == 0 ? std::nullopt : std::optional(in->Fixed64()), micros};
@@ -594,7 +602,8 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_roles = roles->epoch != 0 || !access.empty() || !master_keys.empty();
+  const bool of_keys = stop_lease.epoch != 0 || !master_keys.empty();
+  const bool of_roles = of_keys || roles->epoch != 0 || !access.empty();
   const bool of_intent = of_roles || HasIntent(*this);
   const bool of_backups = of_intent || !backups.empty() || type_history != nullptr;
   const bool of_recovery = of_backups || !acquisitions->empty() || !unstreamed.empty() ||
@@ -616,7 +625,8 @@ std::string Metadata::Encode() const {
   }
   if (of_intent) PutIntent(&out, *this);
   if (of_roles) PutRolesAndAccess(&out, *this);
-  if (!master_keys.empty()) PutMasterKeys(&out, *this);
+  if (of_keys) PutMasterKeys(&out, *this);
+  if (stop_lease.epoch != 0) PutStopLease(&out, stop_lease);
   return out;
 }
 
@@ -650,6 +660,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
   if (in.ok() && !in.AtEnd()) TakeIntent(&in, &value);
   if (in.ok() && !in.AtEnd()) TakeRolesAndAccess(&in, &value);
   if (in.ok() && !in.AtEnd()) TakeMasterKeys(&in, &value);
+  if (in.ok() && !in.AtEnd()) value.stop_lease = TakeStopLease(&in);
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

@@ -123,6 +123,8 @@ absl::Status PutGiveWay(const GiveWay& way, Metadata* next) {
 absl::Status PutRemoveUnattended(const RemoveUnattended& remove, Metadata* next) {
   if (remove.members_epoch != next->members_epoch)
     return absl::AbortedError("the ring has changed since");
+  if (next->stop_lease.nodes.contains(remove.node))
+    return absl::AbortedError("the node's stop is reserved");
   THOLOS_RETURN_IF_ERROR(PutLeave({.node = remove.node, .dead = true}, next));
   next->tokens_pinned = false;
   THOLOS_ASSIGN_OR_RETURN(RingChange* const change, FindRingChange(next->epoch, next));

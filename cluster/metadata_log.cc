@@ -38,6 +38,7 @@ uint64_t HashOfValue(const Metadata& value) {
   }
   if (!value.settings.empty()) base::PutVarint(&bytes, value.SettingsEpoch());
   if (value.roles->epoch != 0) base::PutVarint(&bytes, value.roles->epoch);
+  if (value.stop_lease.epoch != 0) base::PutVarint(&bytes, value.stop_lease.epoch);
   return base::Checksum64(bytes + value.backups);
 }
 

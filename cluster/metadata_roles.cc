@@ -24,8 +24,10 @@ void SetBook(RoleBook book, Metadata* next) {
 }  // namespace
 
 absl::Status CheckRolesLevel(const Metadata& now, const Change& change) {
-  const bool is_of_roles =
-      std::holds_alternative<ChangeRoles>(change) || std::holds_alternative<SetAccess>(change);
+  static_assert(feature::kStopLease.level == feature::kRoles.level);
+  const bool is_of_roles = std::holds_alternative<ChangeRoles>(change) ||
+                           std::holds_alternative<SetAccess>(change) ||
+                           std::holds_alternative<SetStopLease>(change);
   return is_of_roles ? CheckRolesLevel(now) : absl::OkStatus();
 }
 

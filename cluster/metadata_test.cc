@@ -145,7 +145,9 @@ std::vector<Change> EveryKind() {
           Received{9, MemberAt(4, "d").node.id},
           Settle{9},
           CancelRingChange{9},
-          SetMasterKey{7, 12}};
+          SetMasterKey{7, 12},
+          SetStopLease{
+              {3, {{MemberAt(4, "d").node.id, 17}}, 600, true, {{MemberAt(1, "a").node.id, 5}}}}};
 }
 
 TEST(MetadataCodec, EntriesAndValuesComeBack) {

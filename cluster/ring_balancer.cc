@@ -6,6 +6,7 @@
 // It is a change of its own, so that what somebody waits for is over first, and needs no more nodes than it must.
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_format.h"
@@ -15,6 +16,10 @@
 
 namespace tholos::cluster {
 namespace {
+
+// A strategy counts if it has this share of the bytes of the largest, or if that has hardly any.
+constexpr double kShareOfBytesMin = 0.1;
+constexpr double kBytesFreeToMove = 1 << 20;
 
 base::Task<ring::TokensByNode> ShiftedTokens(std::vector<ring::NodeInfo> nodes,
                                              std::vector<ring::ReplicationStrategy> strategies,
@@ -34,11 +39,33 @@ std::vector<ring::ReplicationStrategy> RingMover::StrategiesInUse(const Metadata
   return {strategies.begin(), strategies.end()};
 }
 
+// A shift for one strategy moves the data of all, so a keyspace with little data must not ask for one. An unknown size counts as large.
+base::Task<std::vector<ring::ReplicationStrategy>> RingMover::StrategiesThatWeigh(
+    Metadata::Ptr now) const {
+  std::vector<ring::ReplicationStrategy> strategies = StrategiesInUse(*now);
+  if (strategies.size() < 2) co_return strategies;
+  const ring::ClusterState::Ptr state = now->State();
+  std::map<ring::ReplicationStrategy, double> bytes;
+  double most = 0;
+  for (const data::KeyspaceSchema* keyspace : now->schema->keyspaces()) {
+    const auto strategy = ring::ReplicationStrategy::Parse(keyspace->replication);
+    if (!strategy.ok() || options_.system_schema.FindKeyspace(keyspace->name) != nullptr) continue;
+    const std::optional<double> size = co_await BytesOfKeyspace(state, keyspace->name);
+    if (!size.has_value()) co_return strategies;
+    most = std::max(most, bytes[*strategy] += *size * strategy->factor);
+  }
+  std::erase_if(strategies, [&](const auto& each) {
+    return bytes[each] < (most - kBytesFreeToMove) * kShareOfBytesMin;
+  });
+  co_return strategies;
+}
+
 base::Task<Move> RingMover::EvenOut(Metadata::Ptr now) const {
   Move move{.members_epoch = now->members_epoch, .evens_out = true};
+  auto strategies = co_await StrategiesThatWeigh(now);
   move.tokens =
       co_await base::RunOn(deps_.executor.background(),
-                           ShiftedTokens(now->Nodes(), StrategiesInUse(*now), now->Weights()));
+                           ShiftedTokens(now->Nodes(), std::move(strategies), now->Weights()));
   co_return move;
 }
 
@@ -113,11 +140,18 @@ base::Task<absl::Status> RingMover::KeepEven() {
       !std::all_of(now->members.begin(), now->members.end(), alive)) {
     co_return weighed;
   }
-  const double spread = ring::SpreadOf(now->Nodes(), seen.second, now->Weights());
+  double spread = ring::SpreadOf(now->Nodes(), seen.second, now->Weights());
+  bool has_small_keyspace = false;
+  if (spread > ring::kSpreadMax) {
+    const auto strategies = co_await StrategiesThatWeigh(now);
+    has_small_keyspace = strategies != seen.second;
+    spread = ring::SpreadOf(now->Nodes(), strategies, now->Weights());
+  }
   Move move;
   if (spread > ring::kSpreadMax) move = co_await EvenOut(now);
   if (move.tokens.empty()) {
     rests_since.reset();
+    if (has_small_keyspace) rests_since = deps_.clock.Now();  // It may grow.
     co_return weighed;
   }
   if (const absl::Status room = co_await CheckRoom(now, move); !room.ok()) {

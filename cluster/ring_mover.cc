@@ -139,7 +139,12 @@ RingMover::RingMover(RingMoverOptions options, Deps deps)
           deps.metrics.AddGauge("tholos_ring_bytes_left",
                                 "Estimated bytes of the ranges that are streamed to this node.")),
       bytes_received_(deps.metrics.AddCounter("tholos_ring_received_bytes_total",
-                                              "Bytes that were streamed to this node.")) {
+                                              "Bytes that were streamed to this node.")),
+      waiting_nodes_(deps.metrics.AddGauge("tholos_ring_waiting_nodes",
+                                           "Nodes whose part in a ring change cannot go on.")),
+      removals_due_(deps.metrics.AddGauge(
+          "tholos_ring_removals_due",
+          "Dead nodes whose time until remove_dead_after is running or over.")) {
   // What this node knew when it stopped: who was in and is no more has left, however soon it hears so.
   const auto member = metadata().members.find(self());
   entering_ =
@@ -169,6 +174,7 @@ void RingMover::Start() {
   deps_.cluster.in_force().Observe([this](uint64_t) { changed_.Pulse(); });
   deps_.cluster.schema().SetRoomCheck(std::bind_front(&RingMover::CheckRoom, this));
   jobs_.Start({.name = "ring.streaming",
+               .is_bulk = true,
                .period = kLookInterval,
                .at_once = true,
                .trigger = &changed_,
@@ -247,6 +253,13 @@ base::Task<absl::Status> RingMover::Receive() {
     progress_ = {.began = change->began};
     fetching_since_ = deps_.clock.Now();
     deps_.log.Info("ring", base::StrCat(change->what, ": streaming this node's new ranges"));
+    // A node that has just started finds its sources a moment later, which is no error.
+    const auto is_new = [this](const auto& away) {
+      return deps_.clock.Now() - away.second.since < kLookInterval;
+    };
+    while (std::ranges::any_of(away_since_, is_new) && co_await jobs_.Sleep(kLookInterval / 50))
+      NoteWhoIsAway();
+    if (!GoesOn(change->plan)) co_return absl::OkStatus();
   }
   const uint64_t bytes_before = progress_.bytes;
   absl::Status status = co_await FetchAll(*change);

@@ -106,6 +106,9 @@ class RingMover {
     ring::NodeId node;
     bool done = false;
     RingProgress progress;
+    bool IsHeldUp() const {
+      return !done && !progress.waits_for.empty() && progress.waits_for != "its turn";
+    }
   };
   std::vector<Part> Parts() const;
   // Whether this process has streamed all that the running change gives it.
@@ -234,6 +237,8 @@ class RingMover {
 
   // ring_balancer.cc
   std::vector<ring::ReplicationStrategy> StrategiesInUse(const Metadata& now) const;
+  // Those of them that hold a noticeable share of the bytes.
+  base::Task<std::vector<ring::ReplicationStrategy>> StrategiesThatWeigh(Metadata::Ptr now) const;
   bool HasNewWeight(const Metadata& now) const;
   base::Task<absl::Status> RecordWeight();
   base::Task<absl::Status> KeepEven();
@@ -305,6 +310,8 @@ class RingMover {
   base::JobRunner jobs_{deps_.metrics, deps_.log};
   base::Gauge& bytes_left_;
   base::Counter& bytes_received_;
+  base::Gauge& waiting_nodes_;
+  base::Gauge& removals_due_;
 };
 
 }  // namespace tholos::cluster

@@ -178,6 +178,10 @@ base::Task<void> RingMover::WatchForOutages() {
   if (!now->members.contains(self())) co_return;
   LogWaits(*now);
   NoteWhoIsDead(*now);
+  removals_due_.Set(options_.remove_dead_after.get() == absl::ZeroDuration() ? 0
+                                                                             : std::ssize(deaths_));
+  const bool is_at_rest = !now->ring_change.has_value() && now->turns.empty();
+  waiting_nodes_.Set(is_at_rest ? 0 : std::ranges::count_if(Parts(), &Part::IsHeldUp));
   if (!deps_.cluster.log().log().is_leader()) {
     stall_ = {};
     removal_confirmations_ = 0;

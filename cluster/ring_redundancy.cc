@@ -68,7 +68,7 @@ base::Task<void> RingMover::GiveWayIfStalled(Metadata::Ptr now) {
 }
 
 // The heartbeats of a node that only this one cannot reach still come through the others. A removal that is cancelled gives the node
-// its whole time again.
+// its whole time again, and so does the end of a lease for its stop.
 void RingMover::NoteWhoIsDead(const Metadata& now) {
   const base::MonotonicTime time = deps_.clock.Now();
   const absl::Duration passed = time - std::exchange(deaths_noted_at_, time);
@@ -78,6 +78,7 @@ void RingMover::NoteWhoIsDead(const Metadata& now) {
   const std::map<ring::NodeId, Death> before = std::exchange(deaths_, {});
   for (const ring::NodeId& id : down) {
     if (deps_.gossiper.IsReachable(id) || IsOnItsWayOut(now, id)) continue;
+    if (now.stop_lease.nodes.contains(id)) continue;
     Death& death = deaths_[id];
     if (const gossip::EndpointState* state = deps_.gossiper.state().Find(id))
       death.last_heartbeat = {state->generation, state->heartbeat};

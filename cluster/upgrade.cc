@@ -33,9 +33,12 @@ void Membership::StartUpgrade() {
   deps_.log.Info("cluster",
                  "this data directory is of the first release; its schema and ring move into the "
                  "cluster's log");
-  jobs_.Start(
-      {.name = "cluster.first_upgrade", .period = kRetry, .at_once = true, .until_ok = true},
-      &Membership::Upgrade, this);
+  jobs_.Start({.name = "cluster.first_upgrade",
+               .is_bulk = true,
+               .period = kRetry,
+               .at_once = true,
+               .until_ok = true},
+              &Membership::Upgrade, this);
 }
 
 base::Task<absl::Status> Membership::Upgrade() {

@@ -9,6 +9,15 @@ else()
   add_compile_options("SHELL:-include cstdint")
 endif()
 
+# Checkouts share ccache's objects, so it hashes relative paths. A precompiled header has absolute ones: each checkout makes its own,
+# and ccache hashes a constant file in its stead. That is exact, because the dependency file of an object names the header's inputs too.
+set(tholos_launcher_of_headers ${CMAKE_CXX_COMPILER_LAUNCHER})
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_LAUNCHER MATCHES "ccache$")
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${tholos_SOURCE_DIR} CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1)
+  set(CMAKE_UNITY_BUILD_RELOCATABLE ON)
+  add_compile_options(-fmacro-prefix-map=${tholos_SOURCE_DIR}/=)
+endif()
+
 # tholos_profile(NAME HEADER TARGETS [OPTION...]): TARGETS is a regular expression. The first profile that matches counts.
 macro(tholos_profile name header targets)
   list(APPEND tholos_profiles ${name})
@@ -19,6 +28,8 @@ macro(tholos_profile name header targets)
     target_include_directories(tholos_precompiled_${name} PRIVATE ${tholos_SOURCE_DIR})
     target_compile_options(tholos_precompiled_${name} PRIVATE ${ARGN})
     target_precompile_headers(tholos_precompiled_${name} PRIVATE <cmake/${header}>)
+    set_property(TARGET tholos_precompiled_${name} PROPERTY CXX_COMPILER_LAUNCHER ${tholos_launcher_of_headers})
+    file(CONFIGURE OUTPUT ${tholos_BINARY_DIR}/CMakeFiles/tholos_precompiled_${name}.dir/cmake_pch.hxx.pch.sum CONTENT "${name}")
   endif()
 endmacro()
 

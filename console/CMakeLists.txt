@@ -1,4 +1,4 @@
-file(GLOB files CONFIGURE_DEPENDS *.html *.css *.js *.svg)
+file(GLOB files CONFIGURE_DEPENDS *.html *.css *.js *.svg ${tholos_SOURCE_DIR}/docs/runbooks/*.md)
 
 find_file(THOLOS_DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs NO_CMAKE_FIND_ROOT_PATH)
 if(THOLOS_DYGRAPHS)

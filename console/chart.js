@@ -44,6 +44,25 @@ function drawMarks(canvas, area, graph, {start, end, events}) {
   canvas.restore();
 }
 
+/**
+ * Shades each run of partial samples. A sample covers the interval before its timestamp.
+ * @param {CanvasRenderingContext2D} canvas @param {{x: number, y: number, h: number}} area
+ * @param {any} graph @param {Timeline} timeline
+ */
+function shadePartial(canvas, area, graph, {samples, stepMs}) {
+  const x = (/** @type {number} */ time) => Math.max(area.x, Math.round(graph.toDomXCoord(time)));
+  const shade = new Path2D();
+  for (const sample of samples.filter(sample => sample.isPartial)) {
+    const time = epochMillis(sample.timestamp);
+    shade.rect(x(time - stepMs), area.y, x(time) - x(time - stepMs), area.h);
+  }
+  canvas.save();
+  canvas.fillStyle = themeColor("muted");
+  canvas.globalAlpha = 0.2;
+  canvas.fill(shade);
+  canvas.restore();
+}
+
 export class Chart {
   /** @type {any} */
   #graph;
@@ -65,7 +84,7 @@ export class Chart {
     if (!Dygraph) return card(this.title, empty("No charts: dygraphs is missing. Install libjs-dygraphs and build Tholos again."));
     if (samples.length === 0) return card(this.title, empty(`The first sample is due within ${duration(stepMs / 1000)}.`));
     const sample = samples.find(row => epochMillis(row.timestamp) === this.#hoveredAt) ?? samples[samples.length - 1];
-    return card(this.title, h("small.corner", {}, dayAndClock(epochMillis(sample.timestamp))),
+    return card(this.title, h("small.corner", {}, sample.isPartial && "Partial · ", dayAndClock(epochMillis(sample.timestamp))),
       h("div.chart", {id: this.id, "data-opaque": true, role: "img", "aria-label": `${this.title} over time`}),
       h("div.legend", {}, this.series.map(({label, field, color}) =>
         h("span", {}, h(`i.swatch.${color}`), `${label} `, h("b", {}, this.format(sample[field]))))));
@@ -78,7 +97,10 @@ export class Chart {
     if (!element || inputs.every((input, i) => input === this.#drawnFrom[i])) return;
     const points = this.#points(timeline);
     /** @type {(canvas: CanvasRenderingContext2D, area: any, graph: any) => void} */
-    const underlayCallback = (canvas, area, graph) => drawMarks(canvas, area, graph, timeline);
+    const underlayCallback = (canvas, area, graph) => {
+      shadePartial(canvas, area, graph, timeline);
+      drawMarks(canvas, area, graph, timeline);
+    };
     const spanMs = timeline.end - timeline.start;
     // The margin leaves room for a mark at either end.
     const dateWindow = [timeline.start - spanMs / 100, timeline.end + spanMs / 100];

@@ -1,6 +1,8 @@
 // Downloads all pages of a result as CSV (RFC 4180) for a spreadsheet.
-import {execute, QueryError} from "./api.js";
+import {execute, lastingWarnings, QueryError} from "./api.js";
 import {number} from "./format.js";
+
+/** @import {Result, Statement} from "./api.js" */
 
 // The browser holds the whole file in memory.
 const ROWS_MAX = 100_000;
@@ -15,7 +17,7 @@ export function isNumeric(type) {
 /** An apostrophe keeps a spreadsheet from evaluating text. Null is an empty field. @param {string | null} value */
 function field(value, type = "text") {
   if (value === null) return "";
-  if (isNumeric(type) && /^-?\d/.test(value)) return value;
+  if (isNumeric(type) || type === "duration") return value;
   const isFormula = /^[\t\r\n]|^[\s\p{C}]*[-=+@－＝＋＠]/u.test(value);
   return `"${isFormula ? "'" : ""}${value.replaceAll('"', '""')}"`;
 }
@@ -27,15 +29,21 @@ function save(file) {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
+/** Throws unless two pages of a result fit together. @param {Result} earlier @param {Result} later */
+export function checkColumns(earlier, later) {
+  if (JSON.stringify(earlier.columns) !== JSON.stringify(later.columns)) throw new QueryError("The columns changed. Run the query again.");
+}
+
 /**
- * Saves the whole result, or throws and saves nothing. It continues from the first page's paging state, which only a read
- * has, so it never executes a write again.
- * @param {import("./api.js").Statement} statement @param {import("./api.js").Result} first
- * @param {(rows: number) => void} onProgress
+ * Saves the whole result, or throws and saves nothing.
+ * @param {Statement} statement @param {Result | undefined} first The first page. Without it, the statement is executed again.
+ * @param {AbortSignal} signal @param {(rows: number) => void} onProgress
  */
-export async function downloadCsv(statement, first, onProgress) {
+export async function downloadCsv(statement, first, signal, onProgress) {
+  const read = (pagingState = "") => execute({...statement, tracing: false, page_size: 5000, paging_state: pagingState}, signal);
+  first ??= await read();
   const columns = first.columns ?? [];
-  const warnings = new Set(first.warnings);
+  const warnings = new Set(lastingWarnings(first));
   let file = new Blob([`\uFEFF${columns.map(({name}) => field(name)).join(",")}\r\n`]);
   let count = 0;
   for (let page = first; ;) {
@@ -47,9 +55,9 @@ export async function downloadCsv(statement, first, onProgress) {
     }
     if (!page.paging_state) break;
     onProgress(count);
-    page = await execute({...statement, tracing: false, page_size: 5000, paging_state: page.paging_state});
-    if (JSON.stringify(page.columns) !== JSON.stringify(columns)) throw new QueryError("The columns changed. Run the query again.");
-    for (const warning of page.warnings) warnings.add(warning);
+    page = await read(page.paging_state);
+    checkColumns(first, page);
+    for (const warning of lastingWarnings(page)) warnings.add(warning);
   }
   save(file);
   return {count, warnings: [...warnings]};

@@ -2,15 +2,17 @@
 import {h} from "./dom.js";
 import {capitalized, dayAndClock, epochMillis, plural} from "./format.js";
 import {Grid, text} from "./grid.js";
+import {named} from "./names.js";
 
 /** @import {Row} from "./api.js" */
 /** @typedef {{time: number, kind: string, color: string, description: string, nodes: string[]}} ClusterEvent */
+/** @typedef {{from: number, to: number}} Period */
 
 // Each node checks for changes every 5 seconds, so nodes can record one change in neighbouring samples.
 const SAME_EVENT_MS = 10_000;
 // Where marks would overlap, a chart shows the kind that comes first here.
-const COLORS = new Map([["crash", "critical"], ["stop", "color3"], ["start", "good"], ["ring", "color0"], ["settings", "color2"],
-  ["schema", "color4"]]);
+const COLORS = new Map([["crash", "critical"], ["health", "warning"], ["stop", "color3"], ["start", "good"], ["ring", "color0"],
+  ["settings", "color2"], ["schema", "color4"]]);
 
 /** Merges the nodes' records of one change. What one node has recorded twice has happened twice. @param {Row[]} rows */
 export function distinctEvents(rows) {
@@ -29,6 +31,19 @@ export function distinctEvents(rows) {
     }
   }
   return events;
+}
+
+/**
+ * The periods for which a node has no history: from its stop or crash to its next start, and all before it left the cluster.
+ * @param {ClusterEvent[]} events @returns {Period[]}
+ */
+export function absences(events) {
+  return events.flatMap(({time, kind, description, nodes}) => {
+    if (kind === "ring" && description.endsWith(" is gone")) return {from: -Infinity, to: time};
+    if (kind !== "stop" && kind !== "crash") return [];
+    const start = events.find(event => event.kind === "start" && event.time > time && event.nodes.includes(nodes[0]));
+    return start ? {from: time, to: start.time} : [];
+  });
 }
 
 /** The most important events that are at least `distanceMs` apart. @param {ClusterEvent[]} events @param {number} distanceMs */
@@ -63,8 +78,9 @@ export function eventGrid() {
     columns: [
       {title: "Time", kind: "figure", value: event => event.time, render: event => dayAndClock(event.time)},
       {...text("Kind", "kind"), render: kindLabel},
-      text("Event", "description", "code"),
-      {title: "Recorded by", value: ({nodes}) => nodes.length === 1 ? nodes[0] : plural(nodes.length, "node")},
+      // The value of a setting is a user's text.
+      {title: "Event", kind: "code", value: ({kind, description}) => kind === "settings" ? description : named(description)},
+      {title: "Recorded by", value: ({nodes}) => nodes.length === 1 ? named(nodes[0]) : plural(nodes.length, "node")},
     ],
   });
 }

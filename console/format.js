@@ -6,6 +6,7 @@ export const MISSING = "–";
 const whole = new Intl.NumberFormat("en", {maximumFractionDigits: 0});
 const rounded = new Intl.NumberFormat("en", {maximumSignificantDigits: 3});
 export const collator = new Intl.Collator("en", {numeric: true});
+let clockOffsetMs = 0;
 
 /** @param {Figure} value */
 export function number(value) {
@@ -48,9 +49,19 @@ export function epochMillis(timestamp) {
   return Date.parse(timestamp.replace(" ", "T"));
 }
 
+/** @param {number} offsetMs How far the node's clock is ahead of the browser's. */
+export function setClockOffset(offsetMs) {
+  clockOffsetMs = offsetMs;
+}
+
+/** The time by the node's clock, which stamps all rows. */
+export function nodeNow() {
+  return Date.now() + clockOffsetMs;
+}
+
 /** @param {string | null} timestamp */
 export function ago(timestamp) {
-  return timestamp ? `${duration((Date.now() - epochMillis(timestamp)) / 1000)} ago` : "Never";
+  return timestamp ? `${duration((nodeNow() - epochMillis(timestamp)) / 1000)} ago` : "Never";
 }
 
 /** @param {number} epochMs */

@@ -1,6 +1,7 @@
 // A table with a filter, sortable columns and pages. Only the visible page is in the document.
 import {h, redraw} from "./dom.js";
 import {collator, MISSING, number} from "./format.js";
+import {named} from "./names.js";
 import {button, empty} from "./widgets.js";
 
 /** @import {Row} from "./api.js" */
@@ -8,6 +9,7 @@ import {button, empty} from "./widgets.js";
  * @typedef {object} Column
  * @property {string} title
  * @property {(row: Row) => any} value What the column is sorted and filtered by.
+ * @property {(row: Row) => any} [order] What it is sorted by instead.
  * @property {(row: Row) => import("./dom.js").Child} [render]
  * @property {"figure" | "code"} [kind]
  */
@@ -24,6 +26,11 @@ export function text(title, field, kind) {
   return {title, value: row => row[field], kind};
 }
 
+/** A column with a node's internode address. @param {string} title @returns {Column} */
+export function nodeColumn(title) {
+  return {title, value: row => named(row.node)};
+}
+
 /** @param {string} label @param {Element[]} headers @param {Element[]} rows */
 export function table(label, headers, rows) {
   return h("div.scroll", {tabindex: 0, role: "group", "aria-label": label},
@@ -33,6 +40,11 @@ export function table(label, headers, rows) {
 /** @param {any} a @param {any} b */
 function compare(a, b) {
   return typeof (a ?? b) === "number" ? (a ?? -1) - (b ?? -1) : collator.compare(a ?? "", b ?? "");
+}
+
+/** Normalized statements have other spaces than their authors typed, so a filter ignores spaces. @param {unknown} value */
+function searchable(value) {
+  return String(value ?? "").toLowerCase().replace(/\s/g, "");
 }
 
 export class Grid {
@@ -73,10 +85,11 @@ export class Grid {
 
   /** @param {Row[]} rows */
   #matching(rows) {
-    const wanted = this.#filter.trim().toLowerCase();
+    const wanted = searchable(this.#filter);
+    const order = this.sorted.order ?? this.sorted.value;
     const searched = this.options.columns.filter(column => column.kind !== "figure");
-    return rows.filter(row => searched.some(column => String(column.value(row) ?? "").toLowerCase().includes(wanted)))
-      .sort((a, b) => compare(this.sorted.value(a), this.sorted.value(b)) * (this.descending ? -1 : 1));
+    return rows.filter(row => searched.some(column => searchable(column.value(row)).includes(wanted)))
+      .sort((a, b) => compare(order(a), order(b)) * (this.descending ? -1 : 1));
   }
 
   /** @param {Column} column */

@@ -1,17 +1,20 @@
 // The frame around the pages: the session, routing by the URL's fragment, and polling.
-import {execute, hasCredentials, QueryError} from "./api.js";
+import {execute, forgetCredentials, hasCredentials, loginSignal, QueryError} from "./api.js";
 import {byId, h, patch} from "./dom.js";
 import {capitalized, clock} from "./format.js";
+import {Host} from "./host.js";
 import {JobsPage} from "./jobs.js";
-import {loginForm} from "./login.js";
+import {focusLogin, loginForm} from "./login.js";
+import {named} from "./names.js";
 import {NodesPage} from "./nodes.js";
 import {OverviewPage} from "./overview.js";
-import {QueryPage} from "./query.js";
+import {newDraft, QueryPage} from "./query.js";
 import {StatementsPage} from "./statements.js";
 import {TablesPage} from "./tables.js";
 import {themeButton} from "./theme.js";
 import {badge, banner, button, empty} from "./widgets.js";
 
+/** @import {Draft} from "./query.js" */
 /**
  * @typedef {object} Page
  * @property {string} title In lower case, it is also the URL's fragment.
@@ -24,33 +27,59 @@ import {badge, banner, button, empty} from "./widgets.js";
 
 /**
  * The pages hold all that a role has read, so nothing of it outlives the session.
- * @type {{role: string, cluster: string, pages: Page[], page: Page} | undefined}
+ * @type {{role: string, cluster: string, host: Host, draft: Draft, pages: Page[], page: Page} | undefined}
  */
 let session;
+/** The editor of a login that the node has ended. Only the same role gets it back. @type {{role: string, draft: Draft} | undefined} */
+let interrupted;
 let needsLogin = false;
 let connectError = "";
 let renderedFreshness = "";
 
 async function connect() {
+  const signal = loginSignal();
   try {
     const {role, rows} = await execute({query: "SELECT cluster_name FROM system.local", consistency: "ONE"});
-    const pages = [new OverviewPage(), new NodesPage(), new TablesPage(), new StatementsPage(), new JobsPage(), new QueryPage()];
-    session = {role, cluster: rows?.[0][0], pages, page: pages[0]};
+    const host = new Host();
+    await host.poll();
+    if (signal.aborted) return;
+    const draft = interrupted?.role === role ? interrupted.draft : newDraft();
+    const pages = [new OverviewPage(), new NodesPage(), new TablesPage(), new StatementsPage(), new JobsPage(), new QueryPage(draft)];
+    session = {role, cluster: rows?.[0][0], host, draft, pages, page: pages[0]};
+    interrupted = undefined;
   } catch (error) {
     const {status, message} = QueryError.from(error);
-    if (status !== 401) connectError = message;
+    if (signal.aborted || status === 401) return;
+    connectError = message;
     if (!needsLogin) setTimeout(connect, 5000);
   }
   route();
 }
 
-/** @param {string} error */
+/** Ends the session and its requests, without waiting for the node. @param {string} error */
 function showLogin(error) {
+  forgetCredentials();
   session = undefined;
   needsLogin = true;
   connectError = error;
   render();
-  byId("role").focus();
+  focusLogin();
+}
+
+/** @param {string} error The node's reason, or empty if the request had no credentials. */
+function onUnauthenticated(error) {
+  if (session && error) {
+    interrupted = {role: session.role, draft: session.draft};
+    showLogin(`The node no longer accepts this login, as after a change of the password. Log in again.\n${capitalized(error)}`);
+  } else if (session || error || !needsLogin) {
+    showLogin(error);
+  }
+}
+
+function logOut() {
+  showLogin("");
+  // The node may admit clients without a login.
+  connect();
 }
 
 function route() {
@@ -69,6 +98,7 @@ function freshness() {
 
 function poll() {
   if (!session || document.hidden) return;
+  session.host.poll();
   for (const source of session.page.sources()) source.poll();
   if (freshness() !== renderedFreshness) render();
 }
@@ -82,7 +112,7 @@ function bar() {
     h("div.toolbar.end", {},
       session && session.role !== "anonymous" && h("span.note", {title: "Role"}, session.role),
       themeButton(),
-      session && hasCredentials() && button("Log out", () => location.reload()),
+      session && hasCredentials() && button("Log out", logOut),
       session && !hasCredentials() && session.page.sources().some(source => source.denied) && button("Log in", () => showLogin(""))),
   ];
 }
@@ -95,17 +125,18 @@ function warningBanners(warnings) {
     warnings.slice(1).map(warning => h("p", {}, capitalized(warning))));
 }
 
-/** @param {Page} page */
-function framed(page) {
+/** @param {{page: Page, host: Host}} session */
+function framed({page, host}) {
   const sources = page.sources().filter(source => !source.denied && !source.unsupported);
-  const errors = new Set(sources.flatMap(source => source.error?.message ?? []));
-  const warnings = new Set(sources.flatMap(source => source.warnings));
+  const errors = new Set(sources.flatMap(source => source.error?.message ?? []).map(named));
+  const warnings = new Set(sources.flatMap(source => source.warnings).map(named));
   const isCurrent = sources.length > 0 && sources.every(source => source.current);
   return h("div.stack", {"data-key": page.title},
     h("div.toolbar.spread", {}, h("h1", {}, page.title),
       errors.size > 0 && badge("critical", "Retrying"),
       isCurrent && !page.isStatic && h("small", {}, `Updated ${clock(Math.max(...sources.map(source => source.loadedAt)))}`)),
     [...errors].map(error => banner("critical", error)),
+    sources.some(source => source.error?.isUnanswered) && host.advice(),
     warningBanners([...warnings]),
     page.render());
 }
@@ -114,14 +145,14 @@ function render() {
   renderedFreshness = freshness();
   document.title = session ? `${session.page.title} · ${session.cluster} · Tholos` : "Tholos";
   patch(byId("bar"), bar());
-  if (session) patch(byId("page"), framed(session.page));
-  else if (needsLogin) patch(byId("page"), loginForm(connectError, connect));
+  if (session) patch(byId("page"), framed(session));
+  else if (needsLogin) patch(byId("page"), loginForm(connectError, interrupted?.role ?? "", connect));
   else patch(byId("page"), connectError && banner("critical", connectError), empty("Connecting…"));
   session?.page.afterRender?.();
 }
 
 addEventListener("redraw", render);
-addEventListener("unauthenticated", event => showLogin(/** @type {CustomEvent<string>} */ (event).detail));
+addEventListener("unauthenticated", event => onUnauthenticated(/** @type {CustomEvent<string>} */ (event).detail));
 addEventListener("hashchange", () => {
   route();
   scrollTo(0, 0);

@@ -1,26 +1,50 @@
 // The Query page's editor. A statement runs only on the Run button or Ctrl+Enter, never from the URL.
 import {quoted} from "./api.js";
-import {h, redraw} from "./dom.js";
+import {byId, h, redraw} from "./dom.js";
 import {Execution} from "./execution.js";
 import {Source} from "./source.js";
-import {card, empty, select} from "./widgets.js";
+import {button, card, empty, select} from "./widgets.js";
 
-const CONSISTENCY_LEVELS = ["ONE", "LOCAL_ONE", "TWO", "THREE", "QUORUM", "LOCAL_QUORUM", "EACH_QUORUM", "ALL", "SERIAL", "LOCAL_SERIAL"];
+/** @typedef {{query: string, keyspace: string, consistency: string, tracing: boolean}} Draft */
+
+const CONSISTENCY_LEVELS = ["ANY", "ONE", "LOCAL_ONE", "TWO", "THREE", "QUORUM", "LOCAL_QUORUM", "EACH_QUORUM", "ALL", "SERIAL",
+  "LOCAL_SERIAL"];
+
+/** @returns {Draft} */
+export function newDraft() {
+  return {query: "", keyspace: "", consistency: "LOCAL_QUORUM", tracing: false};
+}
+
+/**
+ * A node takes one statement at a time. Blanks in place of a leading USE keep the positions in the next one's errors.
+ * @param {string} text
+ */
+function statementsOf(text) {
+  const [use] = /^\s*use\s+(\w+|"\w+")\s*;(?=\s*[^\s;])/i.exec(text) ?? [];
+  return use ? [use, use.replace(/./g, " ") + text.slice(use.length)] : [text];
+}
 
 export class QueryPage {
   title = "Query";
   isStatic = true;
   #keyspaces = new Source("SELECT keyspace_name FROM system_schema.keyspaces", 10_000);
-  #draft = {query: "", keyspace: "", consistency: "LOCAL_QUORUM", tracing: false, page_size: 100, as_text: true};
+  #draft;
   /** @type {Execution | undefined} */
   #execution;
-  #editorKey = "";
+  /** The editor keeps its own text, so a new text needs a new element. */
+  #editorKey = 0;
+
+  /** @param {Draft} draft The page keeps the editor's state in it. */
+  constructor(draft) {
+    this.#draft = draft;
+  }
 
   /** @param {URLSearchParams} parameters */
   open(parameters) {
     const [keyspace, table] = [parameters.get("keyspace"), parameters.get("table")];
     if (!keyspace || !table) return;
-    this.#editorKey = this.#draft.query = `SELECT * FROM ${quoted(keyspace, table)}`;
+    this.#editorKey++;
+    this.#draft.query = `SELECT * FROM ${quoted(keyspace, table)}`;
     if (!this.#execution?.busy) this.#execution = undefined;
     // Otherwise the browser's Back button would replace an edited statement.
     history.replaceState(null, "", "#query");
@@ -31,10 +55,14 @@ export class QueryPage {
   }
 
   async #run() {
-    if (this.#execution?.busy || !this.#draft.query.trim()) return;
-    const execution = this.#execution = new Execution({...this.#draft});
-    await execution.turnTo(0);
-    this.#draft.keyspace = execution.pages[0]?.keyspace ?? this.#draft.keyspace;
+    const text = /** @type {HTMLTextAreaElement} */ (byId("editor")).value;
+    if (this.#execution?.busy || !text.trim()) return;
+    for (const query of statementsOf(text)) {
+      const execution = this.#execution = new Execution({...this.#draft, query, as_text: true});
+      await execution.turnTo(0);
+      if (!execution.keyspace) break;
+      this.#draft.keyspace = execution.keyspace;
+    }
     redraw();
   }
 
@@ -51,7 +79,7 @@ export class QueryPage {
     return [
       card("Statement",
         h("textarea", {
-          "data-opaque": true, "data-key": this.#editorKey, "aria-label": "CQL statement", rows: 5, spellcheck: "false",
+          id: "editor", "data-opaque": true, "data-key": this.#editorKey, "aria-label": "CQL statement", rows: 5, spellcheck: "false",
           autocapitalize: "off", placeholder: "SELECT * FROM system_views.nodes",
           oninput: event => { draft.query = event.target.value; },
           onkeydown: event => this.#onKey(event),
@@ -59,6 +87,7 @@ export class QueryPage {
         h("div.toolbar", {},
           // The second click of a double click must not repeat a fast write.
           h("button.primary", {"aria-disabled": this.#execution?.busy && "true", onclick: event => event.detail < 2 && this.#run()}, "Run"),
+          this.#execution?.canStop && button("Stop", () => this.#execution?.stop()),
           h("small.grow", {}, "Ctrl+Enter"),
           select("Keyspace", [...keyspaces].sort(), draft.keyspace, name => { draft.keyspace = name; }),
           select("Consistency", CONSISTENCY_LEVELS, draft.consistency, level => { draft.consistency = level; }),

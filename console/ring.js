@@ -1,6 +1,7 @@
 // Draws the token ring of one datacenter. A node's arcs are the ranges that end at its tokens.
 import {svg} from "./dom.js";
 import {plural} from "./format.js";
+import {nodeName} from "./names.js";
 
 /** @import {Row} from "./api.js" */
 
@@ -44,7 +45,7 @@ export function ring(nodes, chosen) {
   return svg("svg", {class: "ring", viewBox: "-100 -100 200 200", role: "img", "aria-label": `Token ring of ${nodes[0].datacenter}`},
     [...owned, ...pending].map(([node, d]) => svg("path",
       {d, class: nodeColor(node, nodes), opacity: hasChosen && node.host_id !== chosen ? 0.15 : 1},
-      svg("title", {}, node.address))),
+      svg("title", {}, nodeName(node)))),
     svg("text", {class: "count", y: 2}, `${nodes.filter(node => node.up).length}/${nodes.length} up`),
     svg("text", {y: 20}, plural(nodes.reduce((sum, node) => sum + (node.tokens?.length ?? 0), 0), "token")));
 }

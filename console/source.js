@@ -13,6 +13,12 @@ export class Source {
   error;
   loadedAt = 0;
   isOptional = false;
+  /** While this is true, the source does not change, so nothing on its page moves. */
+  isHeld = () => false;
+  /** Receives the rows of each response, before the page is drawn. @type {(rows: import("./api.js").Row[]) => void} */
+  onLoad = () => {};
+  /** @type {number | undefined} */
+  #heldSince;
   #dueAt = 0;
   #running = false;
 
@@ -24,7 +30,7 @@ export class Source {
 
   /** The rows, unless the last request failed or the next response is overdue. */
   get current() {
-    return !this.error && Date.now() - this.loadedAt < this.periodMs + OVERDUE_MS ? this.rows : undefined;
+    return !this.error && (this.#heldSince ?? Date.now()) - this.loadedAt < this.periodMs + OVERDUE_MS ? this.rows : undefined;
   }
 
   get denied() {
@@ -37,20 +43,24 @@ export class Source {
 
   /** Runs the query if it is due and not running. */
   async poll() {
-    if (this.#running || performance.now() < this.#dueAt) return;
+    this.#heldSince = this.isHeld() ? this.#heldSince ?? Date.now() : undefined;
+    if (this.#running || this.#heldSince || performance.now() < this.#dueAt) return;
     this.#running = true;
-    try {
-      ({rows: this.rows, warnings: this.warnings} = await selectAll(this.query));
-      this.error = undefined;
-      this.loadedAt = Date.now();
-    } catch (error) {
-      this.error = QueryError.from(error);
+    const outcome = await selectAll(this.query).catch(QueryError.from);
+    this.#running = false;
+    if (this.isHeld()) return;
+    if (outcome instanceof QueryError) {
+      this.error = outcome;
       this.warnings = [];
       if (this.denied || this.unsupported) this.rows = undefined;
+    } else {
+      ({rows: this.rows, warnings: this.warnings} = outcome);
+      this.error = undefined;
+      this.loadedAt = Date.now();
+      this.onLoad(outcome.rows);
     }
     // Every refusal is a line in the audit log, so a denied query is repeated rarely.
     this.#dueAt = performance.now() + (this.denied || this.unsupported ? 300_000 : this.periodMs);
-    this.#running = false;
     redraw();
   }
 }

@@ -2,7 +2,8 @@
 import {execute, QueryError} from "./api.js";
 import {h, redraw} from "./dom.js";
 import {ago, millis, tableName} from "./format.js";
-import {figure, Grid, text} from "./grid.js";
+import {figure, Grid, nodeColumn, text} from "./grid.js";
+import {named} from "./names.js";
 import {optionalView, view} from "./source.js";
 import {TABLE_COLUMN} from "./tables.js";
 import {banner, button, card, loaded} from "./widgets.js";
@@ -12,6 +13,11 @@ const STATEMENT_COLUMN = {
   ...text("Statement", "query", "code"),
   render: ({query}) => query.length > 160 ? h("details", {}, h("summary", {}, `${query.slice(0, 80)}…`), query) : query,
 };
+
+/** A touch screen has no pointer that rests, but its last tap would count as one. */
+function pointsAtRows() {
+  return matchMedia("(hover)").matches && document.querySelector("tbody:hover") !== null;
+}
 
 export class StatementsPage {
   title = "Statements";
@@ -35,7 +41,9 @@ export class StatementsPage {
     name: "running",
     title: "Running",
     heading: "Statements that are running now, without their values",
-    source: optionalView("running_statements", 5000),
+    // A refresh would move another statement's Cancel button under the pointer.
+    source: Object.assign(optionalView("running_statements", 5000), {isHeld: pointsAtRows}),
+    note: "The list does not refresh while you point at it.",
     grid: new Grid({
       noun: "statements",
       pageRows: 25,
@@ -43,8 +51,8 @@ export class StatementsPage {
       whenEmpty: "No statement that this role may see is running.",
       sortBy: "Age",
       columns: [STATEMENT_COLUMN, {title: "Action", value: row => row.cancellable ? "Cancel" : "", render: row => this.#action(row)},
-        figure("Age", "age_ms", millis), figure("CPU time", "cpu_ms", millis), text("Role", "role"), text("Client", "client"),
-        text("Coordinator", "node"), text("Id", "id")],
+        TABLE_COLUMN, figure("Age", "age_ms", millis), figure("CPU time", "cpu_ms", millis), text("Role", "role"), text("Client", "client"),
+        nodeColumn("Coordinator"), text("Id", "id")],
     }),
   }, {
     name: "slow",
@@ -58,7 +66,7 @@ export class StatementsPage {
       whenEmpty: "No slow statement was recorded.",
       sortBy: "Started",
       columns: [STATEMENT_COLUMN, figure("Duration", "duration_ms", millis), figure("Started", "timestamp", ago), TABLE_COLUMN,
-        figure("Rows read", "rows_read"), figure("Tombstones", "tombstones_read"), text("Role", "role"), text("Coordinator", "node"),
+        figure("Rows read", "rows_read"), figure("Tombstones", "tombstones_read"), text("Role", "role"), nodeColumn("Coordinator"),
         text("Error", "error")],
     }),
   }, {
@@ -90,12 +98,13 @@ export class StatementsPage {
   }
 
   render() {
-    const {heading, source, grid} = this.#tab;
+    const {heading, source, grid, note} = this.#tab;
     return [
       h("nav.tabs", {"aria-label": "Statements"}, this.#tabs.map(tab =>
         h("a", {href: `#statements?show=${tab.name}`, "aria-current": tab === this.#tab && "page"}, tab.title))),
-      this.#cancelError && banner("critical", this.#cancelError),
-      card(heading, loaded(source, rows => grid.render(rows))),
+      card(heading, loaded(source, rows => [grid.render(rows), rows.length > 0 && note && h("small", {}, note)])),
+      // Above the list, it would move the rows.
+      this.#cancelError && h("div.pinned", {}, banner("critical", named(this.#cancelError))),
     ];
   }
 

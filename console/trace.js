@@ -1,8 +1,9 @@
 // Loads a trace from system_traces, and draws it as a timeline with a lane for each node.
-import {QueryError, selectAll} from "./api.js";
+import {loginSignal, QueryError, selectAll} from "./api.js";
 import {h, redraw, svg} from "./dom.js";
 import {millis} from "./format.js";
 import {table} from "./grid.js";
+import {named} from "./names.js";
 import {banner, button, card, empty} from "./widgets.js";
 
 /** @typedef {{node: string, atMs: number, activity: string}} Step */
@@ -25,13 +26,15 @@ function timeline(steps, coordinator, durationMs) {
   return [
     h("div.timeline", {},
       lanes.map(([node, own]) => h("div.lane", {},
-        h("span", {}, h("b", {}, node), h("small", {}, node === coordinator ? " coordinator" : " replica")),
-        svg("svg", {class: color(node), role: "img", "aria-label": `Steps on ${node}`},
+        h("span", {}, h("b", {}, named(node)), h("small", {}, node === coordinator ? " coordinator" : " replica")),
+        svg("svg", {class: color(node), role: "img", "aria-label": `Steps on ${named(node)}`},
           svg("rect", {x: x(own[0].atMs), width: x(own[own.length - 1].atMs - own[0].atMs), y: 6, height: 16, rx: 3}),
-          own.map(step => svg("circle", {cx: x(step.atMs), cy: 14, r: 5}, svg("title", {}, `${millis(step.atMs)}: ${step.activity}`)))))),
+          own.map(step => svg("circle", {cx: x(step.atMs), cy: 14, r: 5},
+            svg("title", {}, `${millis(step.atMs)}: ${named(step.activity)}`)))))),
       h("div.axis", {}, [0, 0.5, 1].map(part => h("small", {}, millis(part * endMs))))),
     table("Steps", [h("th.figure", {}, "Time"), h("th", {}, "Node"), h("th", {}, "Activity")], steps.map(step => h("tr", {},
-      h("td.figure", {}, millis(step.atMs)), h("td", {}, h(`i.swatch.${color(step.node)}`), step.node), h("td.code", {}, step.activity)))),
+      h("td.figure", {}, millis(step.atMs)), h("td", {}, h(`i.swatch.${color(step.node)}`), named(step.node)),
+      h("td.code", {}, named(step.activity))))),
   ];
 }
 
@@ -52,11 +55,12 @@ export class Trace {
   async #load() {
     this.#loading = true;
     this.#error = "";
+    const signal = loginSignal();
     try {
       for (const pause of PAUSES_MS) {
         await new Promise(resolve => setTimeout(resolve, pause));
         const [sessions, events] = await Promise.all(["sessions", "events"].map(name =>
-          selectAll(`SELECT * FROM system_traces.${name} WHERE session_id = ${this.id}`)));
+          selectAll(`SELECT * FROM system_traces.${name} WHERE session_id = ${this.id}`, signal)));
         this.#session ??= sessions.rows[0];
         // Another replica may have received fewer events so far.
         if (events.rows.length < this.#steps.length) continue;
@@ -77,7 +81,7 @@ export class Trace {
   render() {
     const session = this.#session;
     return card("Trace",
-      this.#error && banner("critical", `The trace could not be read. ${this.#error}`),
+      this.#error && banner("critical", `The trace could not be read. ${named(this.#error)}`),
       session ? timeline(this.#steps, `${session.coordinator}:${session.coordinator_port}`, session.duration / 1000)
         : !this.#error && empty(this.#loading ? "Waiting for the trace…" : "The trace has not been written yet."),
       h("div.toolbar.spread", {}, h("small", {}, `Session ${this.id}`), button("Reload trace", () => this.#load(), !this.#loading)));

@@ -93,7 +93,7 @@ tholos_module(coordinator
     transaction/transactor.cc
   SEEDED views/build.cc views/witness_proof.cc views/cleaner.cc views/read_view.cc views/write_entries.cc transaction/locking.cc read/batch_round.cc write/send_remote.cc coordinator_impl.cc count/count.cc count/folder.cc count/incarnation.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
-    read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
+    read/read_sharing.cc read/resolve.cc cluster_view.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc decide/fast_ballot.cc own_replica.cc
     transaction/resolver.cc transaction/shared_reads.cc transaction/transactor.cc
   DEPS base data gossip replica ring rpc storage

@@ -20,10 +20,12 @@ bool GoesByLatency(const ring::ClusterState& state, Planner planner) {
 
 // Gossip may still believe in a node whose address has passed to its replacement.
 std::shared_ptr<const gossip::LivenessView::Set> AliveIn(const ring::ClusterState& state,
-                                                         const gossip::LivenessView& liveness) {
+                                                         const gossip::LivenessView& liveness,
+                                                         const gossip::LivenessView::Set& standby) {
   const std::vector<ring::NodeId> displaced = replica::DisplacedNodes(state);
-  if (displaced.empty()) return liveness.Snapshot();
+  if (displaced.empty() && standby.empty()) return liveness.Snapshot();
   auto alive = std::make_shared<gossip::LivenessView::Set>(*liveness.Snapshot());
+  alive->insert(standby.begin(), standby.end());
   for (const ring::NodeId& id : displaced) alive->erase(id);
   return alive;
 }
@@ -68,20 +70,29 @@ absl::StatusOr<ReplicaPlan> PlanReplicas(ClusterView& cluster, const ring::Clust
                                          const ring::ReplicationStrategy& strategy,
                                          const ring::TokenReplicas& replicas,
                                          ConsistencyLevel level, Planner planner) {
-  const auto alive = AliveIn(state, cluster.liveness);
   const auto avoided = cluster.liveness.Avoided();
   const LatencyMap* latencies = nullptr;
   if (GoesByLatency(state, planner)) latencies = &cluster.latencies.Now(cluster.clock.Now());
-  absl::StatusOr<ReplicaPlan> plan = planner({.level = level,
-                                              .strategy = strategy,
-                                              .replicas = replicas,
-                                              .datacenters = state.datacenters(),
-                                              .alive = *alive,
-                                              .self = cluster.self,
-                                              .own_datacenter = state.DatacenterOf(cluster.self),
-                                              .latencies = latencies,
-                                              .faults = cluster.faults,
-                                              .avoided = avoided.get()});
+  const auto plan_with = [&](const gossip::LivenessView::Set& standby) {
+    const auto alive = AliveIn(state, cluster.liveness, standby);
+    return planner({.level = level,
+                    .strategy = strategy,
+                    .replicas = replicas,
+                    .datacenters = state.datacenters(),
+                    .alive = *alive,
+                    .self = cluster.self,
+                    .own_datacenter = state.DatacenterOf(cluster.self),
+                    .latencies = latencies,
+                    .faults = cluster.faults,
+                    .avoided = avoided.get()});
+  };
+  absl::StatusOr<ReplicaPlan> plan = plan_with({});
+  // A withdrawal must never cost a request its consistency level.
+  if (absl::IsUnavailable(plan.status()) && !cluster.faults.Has("standby_never_used")) {
+    const auto standby = cluster.liveness.OnStandby();
+    const auto& nodes = planner == PlanRead ? standby->for_reads : standby->for_writes;
+    if (!nodes.empty()) plan = plan_with(nodes);
+  }
   if (!plan.ok()) return plan;
   plan->epoch = state.epoch();
   plan->local_serial = level == ConsistencyLevel::kLocalSerial && state.datacenters().size() > 1 &&

@@ -59,6 +59,7 @@ tholos_module(cql
     functions/token.cc
     functions/vectors.cc
     given_kind.cc
+    kind_conversion.cc
     json/java_text.cc
     json/json.cc
     json/json_codec.cc
@@ -123,7 +124,10 @@ tholos_module(cql
     statements/select_nearest.cc
     statements/point_read.cc
     statements/point_write.cc
+    statements/select_limits.cc
     statements/select_plan.cc
+    statements/select_sorted.cc
+    statements/sorted_rows.cc
     statements/statements.cc
     statements/truncate.cc
     statements/unpaged_room.cc
@@ -175,7 +179,8 @@ tholos_module(cql
     transaction/first_transaction.cc
     effects.cc
     statements/later_values.cc
-  SEEDED transaction/read.cc transaction/first_transaction.cc statements/select_plan.cc
+  SEEDED transaction/read.cc transaction/first_transaction.cc statements/select_plan.cc statements/row_reader.cc
+    statements/select_limits.cc statements/select_sorted.cc
   DEPS base data ring coordinator replica cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector
@@ -208,6 +213,7 @@ tholos_module(cql
     statements/empty_pages_test.cc
     statements/options_test.cc
     statements/row_reader_test.cc
+    statements/sorted_rows_test.cc
     statements/unpaged_room_test.cc
     analysis/wildcard_pattern_test.cc
     select_property_test.cc

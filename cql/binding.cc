@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/json/json.h"
+#include "cql/kind_conversion.h"
 #include "cql/statements/write_plan.h"
 #include "cql/text.h"
 #include "data/types/elements.h"
@@ -185,9 +186,11 @@ absl::Status BindValues(const std::vector<ResultColumn>& parameters, const Query
       if (!bytes.ok()) return MarkerError(i, parameters[i], bytes.status().message());
       value.value = *std::move(bytes);
     }
-    if (value.kind.id.has_value()) {
-      const absl::Status fits = CheckKind(value.kind, type);
-      if (!fits.ok()) return MarkerError(i, parameters[i], fits.message());
+    if (value.kind.id.has_value() && !CheckKind(value.kind, type).ok()) {
+      absl::StatusOr<std::string> bytes = ConvertKind(value.kind, *value.value, type);
+      if (!bytes.ok()) return MarkerError(i, parameters[i], bytes.status().message());
+      value.value = *std::move(bytes);
+      value.kind = {};
     }
     if (type.is_simple()) {
       const absl::Status valid = type.Validate(*value.value);

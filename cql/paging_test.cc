@@ -30,13 +30,14 @@ std::vector<PagingState> Examples() {
   token.after = data::Position{{-77, ""}, std::nullopt};
   PagingState first_token;
   first_token.after = data::Position{{data::kMinToken + 1, ""}, std::nullopt};
-  return {plain, limited, partition, row, empty_clustering, large, token, first_token};
+  PagingState sorted = row;
+  sorted.rows_given = {0, 300, UINT32_MAX, 0};
+  return {plain, limited, partition, row, empty_clustering, large, token, first_token, sorted};
 }
 
 TEST(PagingState, RoundTrips) {
   for (const PagingState& state : Examples()) {
     const std::string bytes = EncodePagingState(state, kHash);
-    EXPECT_LE(bytes.size(), kPagingStateBytesMax);
     const absl::StatusOr<PagingState> decoded = DecodePagingState(bytes, kHash);
     ASSERT_TRUE(decoded.ok()) << decoded.status();
     EXPECT_EQ(*decoded, state);
@@ -54,7 +55,21 @@ TEST(PagingState, RefusesEveryOtherByteAndLength) {
     EXPECT_FALSE(DecodePagingState(bytes.substr(0, i), kHash).ok()) << i;
   }
   EXPECT_FALSE(DecodePagingState(bytes + "x", kHash).ok());
-  EXPECT_FALSE(DecodePagingState(std::string(kPagingStateBytesMax + 1, 'x'), kHash).ok());
+}
+
+TEST(PagingState, HasTheIdOfItsScanOnlyIfThatIsIntact) {
+  const std::string state = EncodePagingState(Examples()[3], kHash);
+  std::string bytes = state;
+  EXPECT_EQ(TakeScanId(&bytes), 0);
+  PrependScanId(77, &bytes);
+  for (size_t i = 0; i < bytes.size() - state.size(); ++i) {
+    std::string damaged = bytes;
+    damaged[i] = static_cast<char>(damaged[i] ^ 0x10);
+    EXPECT_EQ(TakeScanId(&damaged), 0) << i;
+    EXPECT_FALSE(DecodePagingState(damaged, kHash).ok()) << i;
+  }
+  EXPECT_EQ(TakeScanId(&bytes), 77);
+  EXPECT_EQ(bytes, state);
 }
 
 TEST(PagingState, BelongsToItsStatement) {

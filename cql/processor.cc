@@ -202,7 +202,8 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       status = co_await request.Charge(BytesOfKeys(**plan, request.values, deps_.limits));
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
-      status = OutcomeOf(request, execution.Outcome(co_await (*plan)->Execute(request)));
+      if (execution.Begin(request)) status = co_await (*plan)->Execute(request);
+      status = OutcomeOf(request, execution.End(request, std::move(status)));
     }
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record(
@@ -299,7 +300,8 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       status = co_await request.Charge(BytesOfKeys(**plan, request.values, deps_.limits));
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
-      status = OutcomeOf(request, execution.Outcome(co_await (*plan)->Execute(request)));
+      if (execution.Begin(request)) status = co_await (*plan)->Execute(request);
+      status = OutcomeOf(request, execution.End(request, std::move(status)));
     }
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, &status, role);
@@ -436,8 +438,11 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
 
   base::Task<absl::Status> AwaitWrite(Shard& shard, StartedWrite started,
                                       base::Task<absl::Status> writing) {
-    RunningStatement running(
-        shard.running, {started.plans[0]->text(), started.role, started.client, started.began});
+    RunningStatement running(shard.running, {.text = started.plans[0]->text(),
+                                             .role = started.role,
+                                             .client = started.client,
+                                             .began = started.began,
+                                             .needs = &started.plans[0]->needs()});
     absl::Status status = co_await std::move(writing);
     if (!status.ok()) status = started.effects.ErrorFor(std::move(status), started.level);
     const auto text_of = [&](size_t i) {
@@ -612,7 +617,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       id.Assign(options, &request);
     }
     Execution execution(shard, nullptr, request.who, options, began);
-    if (!plans.empty()) execution.running().set_text(plans.front()->text());
+    if (!plans.empty()) execution.running().Describe(plans.front()->text(), plans.front()->needs());
     StatementTimeout timeout(options);
     timeout.ApplyLevel(shard.TimeoutOf(request.who), /*is_read=*/false, &request);
     BatchWrite write(type, plans, answer ? &*answer : nullptr, request);

@@ -8,12 +8,14 @@
 
 #include "base/strings.h"
 #include "cql/auth/roles.h"
+#include "cql/paging.h"
 #include "cql/plan.h"
 #include "cql/prepared_cache.h"
 #include "cql/processor.h"
 #include "cql/role_classes.h"
 #include "cql/statements/point_read.h"
 #include "cql/statements/point_write.h"
+#include "ring/features.h"
 
 namespace tholos::cql {
 
@@ -150,12 +152,24 @@ class Execution {
                   .client = options.client,
                   .began = began,
                   .reader = plan != nullptr && plan->kind() == "select" ? &who : nullptr,
-                  .receiver = options.receiver}),
+                  .receiver = options.receiver,
+                  .needs = plan == nullptr ? nullptr : &plan->needs()}),
         scope_(OwnerFor(shard, who, running_)) {}
 
   RunningStatement& running() { return running_; }
-  absl::Status Outcome(absl::Status status) const {
+  // False: the scan whose next page it asks for has been cancelled.
+  bool Begin(Request& request) {
+    if (const uint64_t scan = TakeScanId(&request.paging_state)) running_.Continue(scan);
+    return running_.cancellation().ok();
+  }
+  absl::Status End(Request& request, absl::Status status) {
     if (!running_.cancellation().ok()) return running_.cancellation();
+    auto* rows = std::get_if<RowsResult>(&request.result.result);
+    if (status.ok() && rows != nullptr && !rows->paging_state.empty() && running_.id() != 0 &&
+        feature::kScanIds.IsOnAt(request.state->transition().format_level)) {
+      PrependScanId(running_.scan_id(), &rows->paging_state);
+      running_.Pause();
+    }
     return status;
   }
 

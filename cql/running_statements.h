@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -27,6 +29,7 @@ class RunningStatement {
     // These two are set only for a read. Nothing else can be cancelled, because its outcome would be unknown.
     const auth::Identity* reader = nullptr;
     const ResultReceiver* receiver = nullptr;
+    const auth::Needs* needs = nullptr;  // They name its tables.
   };
 
   // With a null list it is not listed, and its id is 0.
@@ -35,11 +38,21 @@ class RunningStatement {
   ~RunningStatement();
 
   uint64_t id() const { return id_; }
+  // What users see and cancel: the id of the first page. A client can forge it, so work is never accounted under it.
+  uint64_t scan_id() const { return scan_id_; }
   const Facts& facts() const { return facts_; }
   bool is_read() const { return facts_.reader != nullptr; }
-  void set_text(std::string_view text) { facts_.text = text; }
+  void Describe(std::string_view text, const auth::Needs& needs) {
+    facts_.text = text;
+    facts_.needs = &needs;
+  }
+  void NoteListed() { was_listed_ = true; }
   RunningStatement* next() const { return next_; }
 
+  // It reads a further page of that scan, and is cancelled if the scan is.
+  void Continue(uint64_t scan_id);
+  // It has ended, and its client may ask for a further page.
+  void Pause();
   // REQUIRES: it is a read.
   void Cancel(const absl::Status& why);
   // Unless this is OK, it is the statement's result, whatever the execution returns.
@@ -51,8 +64,23 @@ class RunningStatement {
   RunningStatement* next_ = nullptr;
   absl::Status cancellation_;
   uint64_t id_ = 0;
+  uint64_t scan_id_ = 0;
+  bool was_listed_ = false;
   Facts facts_;
 };
+
+// Which statements of the cluster to cancel.
+struct CancelFilter {
+  uint64_t id = 0;   // 0: any
+  std::string role;  // empty: any
+
+  bool Matches(uint64_t scan_id, std::string_view of_role) const {
+    return (id == 0 || id == scan_id) && (role.empty() || role == of_role);
+  }
+};
+
+// No driver repeats a statement after this kind of error.
+absl::Status CancelledByStatement();
 
 // Confined to its shard.
 class RunningStatements {
@@ -64,19 +92,22 @@ class RunningStatements {
   // Every read sets it.
   base::Event& read_began() { return read_began_; }
 
+  // Whether such a scan was listed, and has since ended a page here that was not its last.
+  bool HasPaused(const CancelFilter& scan) const;
+  // Refuses its further pages for some minutes.
+  void CancelLaterPages(CancelFilter scan, base::MonotonicTime now);
+
  private:
   friend class RunningStatement;
   RunningStatement* oldest_ = nullptr;
   RunningStatement* newest_ = nullptr;
   uint64_t last_id_;
   base::Event read_began_;
+  // Both are bounded, and forget their oldest entries.
+  std::deque<std::pair<uint64_t, std::string>> paused_;  // ids and roles
+  std::deque<std::pair<CancelFilter, base::MonotonicTime>> cancelled_;
 };
 
-// Which statements of the cluster to cancel.
-struct CancelFilter {
-  uint64_t id = 0;   // 0: any
-  std::string role;  // empty: any
-};
 struct CancelOutcome {
   uint64_t reads = 0;                 // cancelled
   uint64_t others = 0;                // left running

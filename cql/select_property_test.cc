@@ -82,7 +82,6 @@ struct Data {
 struct Query {
   std::string text;
   std::vector<std::string> expected;
-  bool pages = true;
 };
 
 std::string ShowNumber(const std::optional<int>& v) { return v ? StrCat(*v) : "null"; }
@@ -141,7 +140,6 @@ class Generator {
     if (per_partition) query.text += StrCat(" PER PARTITION LIMIT ", *per_partition);
     if (limit) query.text += StrCat(" LIMIT ", *limit);
     if (filtering_) query.text += " ALLOW FILTERING";
-    query.pages = !sorted;
     return query;
   }
 
@@ -525,7 +523,7 @@ TEST(SelectProperty, AgreesWithTheNaiveEvaluator) {
     Generator generator(random, data);
     for (int i = 0; i < 60; ++i) {
       const Query query = generator.Next();
-      const uint32_t page_size = query.pages ? 1 + random.Below(8) : 1000;
+      const uint32_t page_size = 1 + random.Below(8);
       node.coordinator.rows_max = random.Chance(0.5) ? 0xFFFFFFFF : 1 + random.Below(4);
       ASSERT_EQ(AllPages(node, query.text, page_size), query.expected)
           << query.text << "\nseed " << seed << ", round " << round << ", pages of " << page_size

@@ -44,7 +44,7 @@ void WalkRow(std::string_view bytes) {
   const size_t size = DecodeRowBody(&in, &row).ok() ? bytes.size() - in.remaining() : 0;
   THOLOS_CHECK(InspectRow(bytes, kNow).body_bytes == size);
   std::string kept;
-  if (!KeepColumns(kColumns, kNow, bytes, &kept).has_value()) return;
+  if (!KeepColumns(kColumns, kNow, bytes, &kept).has_value() || size == 0) return;
   KeepColumns(kColumns, kNow, &row);
   base::Reader again(kept);
   Row decoded;

@@ -32,9 +32,10 @@ class BodyWriter {
   char* to_;
 };
 
+constexpr size_t kCellHeaderBytes = 4;
+
 // It is the same whether or not a compaction has already removed an expired value.
 size_t StoredBytesOf(const auto& cell, int64_t now_seconds) {
-  constexpr size_t kCellHeaderBytes = 4;
   return kCellHeaderBytes + cell.path.size() + (cell.LiveAt(now_seconds) ? cell.value.size() : 0);
 }
 
@@ -179,10 +180,16 @@ std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now
       continue;
     }
     left_out += StoredBytesOf(cell, now_seconds);
-    if (live_without_witness || witness.has_value() || !cell.LiveAt(now_seconds)) continue;
-    witness = cells.size();
-    cell.value = {};
-    cells.push_back(cell);
+    if (!live_without_witness && !witness.has_value()) {
+      if (!cell.LiveAt(now_seconds)) continue;
+      witness = cells.size();
+      cell.value = {};
+      cells.push_back(cell);
+    }
+    if (cell.path.empty()) continue;
+    const RowWalk::Skipped rest = walk.SkipElements();
+    left_out += (kCellHeaderBytes * rest.cells) + rest.path_bytes +
+                (now_seconds < walk.expires_at() ? rest.value_bytes : 0);
   }
   if (!walk.ok() || walk.position() != body.end()) return std::nullopt;
   if (!live_without_witness && !witness.has_value()) return std::nullopt;

@@ -85,6 +85,28 @@ class RowWalk {
     }
   }
 
+  // Passes further elements of the last cell's collection while they are values with the expiry of the liveness, and does not check
+  // their order. It leaves any other to Next.
+  struct Skipped {
+    size_t cells = 0;
+    size_t path_bytes = 0;
+    size_t value_bytes = 0;
+  };
+  [[gnu::always_inline]] Skipped SkipElements() {
+    Skipped skipped;
+    const uint8_t usual = kPath | usual_flags();
+    for (; cells_left_ > 0 && in_.remaining() > 0; --cells_left_, ++skipped.cells) {
+      const auto header = static_cast<uint8_t>(*in_.position());
+      if ((header & ~kOwnTimestamp) != usual) break;
+      in_.Skip(1);
+      path_ = in_.Bytes();
+      if (header != usual) in_.Varint();
+      skipped.path_bytes += path_.size();
+      skipped.value_bytes += in_.Bytes().size();
+    }
+    return skipped;
+  }
+
   bool ok() const { return in_.ok(); }
   uint64_t cells_left() const { return cells_left_; }
   // Behind the last cell, this is the end of the body.
@@ -247,7 +269,8 @@ RowFacts InspectRow(std::string_view bytes, int64_t now_seconds);
 //
 // The result estimates the stored bytes of the other columns' cells.
 size_t KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds, Row* row);
-// The same on the encoded form. Nothing: the row stays as it is, or is malformed, and `*out` is unspecified.
+// The same on the encoded form. Nothing: the row stays as it is, or is malformed, and `*out` is unspecified. It may not notice
+// that elements which it leaves out are malformed.
 std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds,
                                   std::string_view body, std::string* out);
 

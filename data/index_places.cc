@@ -21,7 +21,7 @@ bool Covers(const IndexMatches& answer, const Position& place) {
 }  // namespace
 
 bool IsBehind(const Position& a, const Position& b, bool reversed) {
-  if (a.key != b.key) return b.key < a.key;
+  if (const auto order = a.key <=> b.key; std::is_neq(order)) return std::is_gt(order);
   if (!a.clustering.has_value() || !b.clustering.has_value()) return b.clustering < a.clustering;
   return reversed ? *a.clustering < *b.clustering : *b.clustering < *a.clustering;
 }
@@ -37,14 +37,30 @@ IndexMatches Together(std::vector<IndexMatches> answers) {
     const Position& last = answer.places.back();
     if (end == nullptr || IsBehind(*end, last, answer.reversed)) end = &last;
   }
-  for (const IndexMatches& answer : answers) {
-    for (const Position& place : answer.places) {
-      if (end == nullptr || !IsBehind(place, *end, all.reversed)) all.places.push_back(place);
+  const auto is_before = [&all](const Position& a, const Position& b) {
+    return IsBehind(b, a, all.reversed);
+  };
+  if (end != nullptr) {
+    const Position last = *end;
+    for (IndexMatches& answer : answers)
+      answer.places.erase(std::ranges::upper_bound(answer.places, last, is_before),
+                          answer.places.end());
+  }
+  // Answers are united in pairs, so that a place moves only as often as their number can be halved.
+  for (size_t step = 1; step < answers.size(); step *= 2) {
+    for (size_t i = 0; i + step < answers.size(); i += 2 * step) {
+      std::vector<Position>& first = answers[i].places;
+      std::vector<Position>& second = answers[i + step].places;
+      if (first == second) continue;
+      std::vector<Position> both;
+      both.reserve(first.size() + second.size());
+      std::ranges::set_union(std::move_iterator(first.begin()), std::move_iterator(first.end()),
+                             std::move_iterator(second.begin()), std::move_iterator(second.end()),
+                             std::back_inserter(both), is_before);
+      first = std::move(both);
     }
   }
-  std::sort(all.places.begin(), all.places.end(),
-            [&all](const Position& a, const Position& b) { return IsBehind(b, a, all.reversed); });
-  all.places.erase(std::unique(all.places.begin(), all.places.end()), all.places.end());
+  if (!answers.empty()) all.places = std::move(answers[0].places);
   return all;
 }
 
@@ -87,6 +103,7 @@ IndexMatches Nearest(std::vector<IndexMatches> answers, size_t count) {
 
 size_t KeepCommon(const IndexMatches& other, std::vector<Position>* places) {
   std::vector<Position> kept;
+  kept.reserve(std::min(places->size(), other.places.size()));
   size_t dropped = 0;
   auto at = other.places.begin();
   const auto end = other.places.end();

@@ -201,6 +201,27 @@ absl::StatusOr<std::vector<std::string>> DecodeClustering(const TableSchema& tab
   return components;
 }
 
+namespace {
+
+// False: it is malformed. REQUIRES: `*key` is not empty.
+[[gnu::always_inline]] inline bool TakeComponent(const ColumnSchema& column, std::string_view* key,
+                                                 std::string* component) {
+  const char mark = key->front();
+  key->remove_prefix(1);
+  if (mark == kComponentMark && TakeInteger(column, key, component)) return true;
+  if (mark == EmptyMark(column) && column.type.has_empty_value()) {
+    component->clear();
+    return true;
+  }
+  if (mark != kComponentMark || (key->empty() && column.type.has_empty_value())) return false;
+  absl::StatusOr<std::string> taken = column.type.TakeComparable(key, column.descending);
+  if (!taken.ok()) return false;
+  *component = *std::move(taken);
+  return true;
+}
+
+}  // namespace
+
 absl::Status DecodeClustering(const TableSchema& table, std::string_view key,
                               std::vector<std::string>* components) {
   const auto is_clustering = [](const ColumnSchema& column) {
@@ -211,22 +232,23 @@ absl::Status DecodeClustering(const TableSchema& table, std::string_view key,
     if (column == table.columns.end() || !is_clustering(*column))
       return MalformedKey(table, "clustering");
     if (count == components->size()) components->emplace_back();
-    std::string& component = (*components)[count++];
-    const char mark = key.front();
-    key.remove_prefix(1);
-    if (mark == kComponentMark && TakeInteger(*column, &key, &component)) continue;
-    if (mark == EmptyMark(*column) && column->type.has_empty_value()) {
-      component.clear();
-      continue;
-    }
-    const bool good = mark == kComponentMark && !(key.empty() && column->type.has_empty_value());
-    if (!good) return MalformedKey(table, "clustering");
-    absl::StatusOr<std::string> taken = column->type.TakeComparable(&key, column->descending);
-    if (!taken.ok()) return MalformedKey(table, "clustering");
-    component = *std::move(taken);
+    if (!TakeComponent(*column, &key, &(*components)[count++]))
+      return MalformedKey(table, "clustering");
   }
   components->resize(count);
   return absl::OkStatus();
+}
+
+absl::StatusOr<ClusteringPrefix> PrefixOfClustering(const TableSchema& table, std::string_view key,
+                                                    size_t columns) {
+  const size_t first = table.partition_key_size();
+  std::string_view rest = key;
+  size_t count = 0;
+  for (std::string component; count < columns && !rest.empty(); ++count) {
+    if (!TakeComponent(table.columns[first + count], &rest, &component))
+      return MalformedKey(table, "clustering");
+  }
+  return ClusteringPrefix{key.size() - rest.size(), count};
 }
 
 }  // namespace tholos::data

@@ -21,18 +21,35 @@ constexpr size_t kExpectedBytesMax = 1 << 20;
 
 }  // namespace
 
-ResultWriter::ResultWriter(const ReadCommand& command) : command_(command), limits_(command) {
+ResultWriter::ResultWriter(const ReadCommand& command, bool is_one_row)
+    : command_(command), is_one_row_(is_one_row), limits_(command) {
   out().reserve(kSmallResultBytes);
   out().resize(kResultHeadBytes);
 }
 
-// The head is written as if there were one row and no range tombstone. EndPartition corrects it.
 void ResultWriter::BeginPartition(const PartitionHeader& header) {
+  head_.static_row = header.static_row;
+  WriteHead(header, PrepareRow(command_, &head_.static_row));
+}
+
+bool ResultWriter::BeginPartition(const PartitionHeader& header, std::string_view static_body) {
+  std::optional<size_t> left_out;
+  if (command_.columns.has_value())
+    left_out = KeepColumns(*command_.columns, command_.now_seconds, static_body, &reduced_);
+  base::Reader in(left_out.has_value() ? reduced_ : static_body);
+  Row& row = head_.static_row.emplace();
+  if (!DecodeRowBody(&in, &row).ok() || !in.AtEnd()) return false;
+  ExpireRow(&row, command_.now_seconds);
+  if (row.IsEmpty()) head_.static_row.reset();
+  WriteHead(header, left_out.value_or(0));
+  return true;
+}
+
+// The head is written as if there were one row and no range tombstone. EndPartition corrects it.
+void ResultWriter::WriteHead(const PartitionHeader& header, size_t left_out) {
   head_.key.CopyFrom(header.key);
   head_.deletion = header.deletion;
-  head_.static_row = header.static_row;
   head_.range_tombstones.clear();
-  const size_t left_out = PrepareRow(command_, &head_.static_row);
   if (!limits_.BeginPartition(head_.key, head_.deletion, head_.static_row, left_out))
     head_.static_row.reset();
   partition_at_ = out().size();
@@ -58,8 +75,8 @@ bool ResultWriter::AddRow(std::string_view clustering, std::string_view body) {
     body = reduced_;
     facts = InspectRow(body, command_.now_seconds);
   }
-  if (!limits_.TakeRow(clustering, clustering.size() + facts.counted_bytes, left_out.value_or(0),
-                       facts.live))
+  if (!limits_.TakeRow(clustering, clustering.size() + facts.counted_bytes,
+                       is_one_row_ ? 0 : left_out.value_or(0), facts.live))
     return true;
   CountRow(clustering.size(), facts, &result_);
   std::string& bytes = out();
@@ -123,9 +140,9 @@ EncodedResult ResultWriter::Finish() {
 }
 
 EncodedResult EncodedReadOf(RowState state, const ReadCommand& command) {
-  // What is left out here need not be encoded. It does not count for the limits either, since no other row follows.
+  // What is left out here need not be encoded.
   if (command.columns.has_value()) PrepareRow(command, &state.row);
-  ResultWriter writer(command);
+  ResultWriter writer(command, /*is_one_row=*/true);
   AddRowState(state, command, &writer);
   return writer.Finish();
 }

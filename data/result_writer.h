@@ -16,11 +16,13 @@ namespace tholos::data {
 // Until full(), for each partition: BeginPartition, AddRow and AddChange until partition_ended(), EndPartition.
 class ResultWriter {
  public:
-  // `command` outlives it.
-  explicit ResultWriter(const ReadCommand& command);
+  // `command` outlives it. If it names one row by its full key, what is left out of that row does not count for the limits, since
+  // no other follows.
+  explicit ResultWriter(const ReadCommand& command, bool is_one_row = false);
 
   void BeginPartition(const PartitionHeader& header);
-  // False: the body is malformed.
+  // For these two, false means that the body is malformed. In the first, it is the static row, which `header` lacks.
+  [[nodiscard]] bool BeginPartition(const PartitionHeader& header, std::string_view static_body);
   [[nodiscard]] bool AddRow(std::string_view clustering, std::string_view body);
   void AddRow(const Row& row);
   void AddChange(std::string_view at, const Deletion& deletion) {
@@ -33,8 +35,11 @@ class ResultWriter {
 
  private:
   std::string& out() { return result_.partitions.bytes; }
+  // The static row of `head_` is prepared.
+  void WriteHead(const PartitionHeader& header, size_t left_out);
 
   const ReadCommand& command_;
+  const bool is_one_row_;
   ResultLimits limits_;
   EncodedResult result_;
   bool descending_ = false;

@@ -18,6 +18,7 @@ tholos_module(gossip
     gossip_state_test.cc
     gossiper_clock_test.cc
     gossiper_test.cc
+    link_quality_test.cc
     message_test.cc
     phi_accrual_test.cc
     target_picker_test.cc

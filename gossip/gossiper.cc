@@ -67,7 +67,16 @@ std::optional<base::Endpoint> Gossiper::AddressOf(const NodeId& id) const {
 
 bool Gossiper::IsAlive(const NodeId& id) const {
   if (id == self_) return true;
-  if (!detector_.IsAlive(id) || HealthNotice::Of(state_.Find(id)).withdrawn) return false;
+  return detector_.IsAlive(id) && !HealthNotice::Of(state_.Find(id)).withdrawn &&
+         IsAtRecordedAddress(id);
+}
+
+LinkQuality::Summary Gossiper::LinkTo(const NodeId& id) const {
+  const auto link = links_.find(id);
+  return link == links_.end() ? LinkQuality::Summary() : link->second.Summarize(Now());
+}
+
+bool Gossiper::IsAtRecordedAddress(const NodeId& id) const {
   const auto recorded = recorded_.find(id);
   return recorded == recorded_.end() || AddressOf(id) == recorded->second;
 }
@@ -175,10 +184,12 @@ std::vector<base::Endpoint> Gossiper::Targets(bool first) {
 // The three messages of an exchange (message.h), from the side that begins.
 base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) {
   const ClockReading before = ReadClocks();
+  const base::MonotonicTime began = Now();
   auto answer = co_await deps_.transport.Call(
       {.to = to, .verb = rpc::Verb::kGossipSyn, .body = Encode(MakeSyn())},
       std::min(deadline, Now() + options_.call_timeout));
   const ClockReading after = ReadClocks();
+  const absl::Duration took = Now() - began;
   exchanging_.erase(to);
   if (!answer.ok()) {
     if (absl::IsFailedPrecondition(answer.status())) {
@@ -191,7 +202,10 @@ base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) 
     for (const auto& [id, state] : state_.endpoints()) {
       if (id != self_ && AddressOf(id) == to) there.push_back(id);
     }
-    for (const NodeId& id : there) refused ? Refused(id) : deps_.liveness.Suspect(id);
+    for (const NodeId& id : there) {
+      if (!refused) links_[id].Add(Now(), absl::InfiniteDuration());
+      refused ? Refused(id) : deps_.liveness.Suspect(id);
+    }
     co_return;
   }
   const auto ack = DecodeAck(*answer);
@@ -204,6 +218,7 @@ base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) 
   ApplyDeltas(ack->deltas);
   Answered(ack->sender);
   Measure(ack->sender, before, after);
+  if (state_.Find(ack->sender.id) != nullptr) links_[ack->sender.id].Add(Now(), took);
   if (ack->requests.empty()) co_return;
   const Ack2 ack2{Self(), state_.DeltasFor(ack->requests)};
   // What it answers says only that it has it now, which SpreadNow waits for.
@@ -262,6 +277,7 @@ base::Task<Gossiper::Outcome> Gossiper::EchoOnce(NodeId id) {
   const auto to = AddressOf(id);
   if (!to.has_value()) co_return Outcome::kLost;
   const ClockReading before = ReadClocks();
+  const base::MonotonicTime began = Now();
   auto answer = co_await deps_.transport.Call(
       {.to = *to, .verb = rpc::Verb::kEcho, .body = Encode(Echo{Self()})},
       Now() + options_.call_timeout);
@@ -270,6 +286,7 @@ base::Task<Gossiper::Outcome> Gossiper::EchoOnce(NodeId id) {
     Refused(id);
     co_return Outcome::kRefused;
   }
+  links_[id].Add(Now(), answer.ok() ? Now() - began : absl::InfiniteDuration());
   if (!answer.ok()) co_return Outcome::kLost;
   const auto echo = DecodeEcho(*answer);
   if (!echo.ok()) {

@@ -43,6 +43,7 @@
 #include "gossip/clock_skew.h"
 #include "gossip/failure_detector.h"
 #include "gossip/gossip_state.h"
+#include "gossip/link_quality.h"
 #include "gossip/liveness.h"
 #include "gossip/skew_view.h"
 #include "gossip/target_picker.h"
@@ -132,6 +133,7 @@ class Gossiper {
   // It has missed a probe, and has not responded since.
   bool IsSilent(const NodeId& id) const { return silent_.contains(id); }
   double Phi(const NodeId& id) const;
+  LinkQuality::Summary LinkTo(const NodeId& id) const;
   // The peer's wall clock minus this node's; nothing if it was not measured. Zero for this node.
   std::optional<absl::Duration> ClockOffset(const NodeId& id) const;
   // Where the node listens, if it is known.
@@ -148,6 +150,7 @@ class Gossiper {
   base::Task<void> Probe(NodeId id, bool at_once);
   base::Task<Outcome> EchoOnce(NodeId id);
   void ProbeSuspects();
+  bool IsAtRecordedAddress(const NodeId& id) const;
   base::Task<void> Announce(base::Endpoint to);
   base::Task<void> AnnounceToAll();
 
@@ -199,6 +202,7 @@ class Gossiper {
   absl::btree_set<base::Endpoint> exchanging_;  // one exchange at a time with each
   std::set<NodeId> probing_;
   std::set<NodeId> silent_;
+  std::map<NodeId, LinkQuality> links_;  // of nodes in state_
   std::set<std::string> warned_;
   // The newest state that peers have under this node's id and that is not its own, and since when.
   std::pair<int64_t, uint64_t> claim_;

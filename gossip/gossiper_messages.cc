@@ -156,7 +156,8 @@ void Gossiper::ApplyHealth(const NodeId& id) {
   const HealthNotice notice = HealthNotice::Of(state_.Find(id));
   const bool is_alive = IsAlive(id);
   if (is_alive == deps_.liveness.IsAlive(id)) {
-    if (is_alive && (notice.disk != DiskState::kOk) != deps_.liveness.Avoided()->contains(id))
+    if (is_alive ? (notice.disk != DiskState::kOk) != deps_.liveness.Avoided()->contains(id)
+                 : notice.withdrawn)
       PublishLiveness();
   } else if (is_alive) {
     deps_.log.Info(kPart, base::StrCat("node ", Describe(id), " is up"));
@@ -214,10 +215,17 @@ void Gossiper::Notify(const PeerEvent& event) {
 void Gossiper::PublishLiveness() {
   LivenessView::Set alive = {self_};
   LivenessView::Set avoided;
+  LivenessView::Standby standby;
   for (const auto& [id, state] : state_.endpoints()) {
-    if (!IsAlive(id)) continue;
-    alive.insert(id);
-    if (IsSilent(id) || HealthNotice::Of(&state).disk != DiskState::kOk) avoided.insert(id);
+    const HealthNotice notice = HealthNotice::Of(&state);
+    if (IsAlive(id)) {
+      alive.insert(id);
+      if (IsSilent(id) || notice.disk != DiskState::kOk) avoided.insert(id);
+    } else if (notice.withdrawn && IsReachable(id) && IsAtRecordedAddress(id)) {
+      avoided.insert(id);
+      standby.for_reads.insert(id);
+      if (notice.disk_is_usable()) standby.for_writes.insert(id);
+    }
   }
   down_gauge_.Set(std::ranges::count_if(
       recorded_, [&alive](const auto& member) { return !alive.contains(member.first); }));
@@ -225,7 +233,7 @@ void Gossiper::PublishLiveness() {
   using Own = LivenessView::Own;
   Own own = avoided.contains(self_) ? Own::kAvoided : Own::kHealthy;
   if (HealthNotice::Of(&state_.own()).withdrawn) own = Own::kWithdrawn;
-  deps_.liveness.Publish(std::move(alive), std::move(avoided), own);
+  deps_.liveness.Publish(std::move(alive), std::move(avoided), own, std::move(standby));
 }
 
 absl::Status Gossiper::Malformed(const base::Endpoint& from, absl::Status status) {

@@ -29,9 +29,19 @@ class LivenessView {
   }
 
   // The live nodes that requests use only if they must: their disks are sick, or they have missed a probe.
+  // Those on standby are among them.
   std::shared_ptr<const Set> Avoided() const {
     absl::MutexLock lock(&mutex_);
     return avoided_;
+  }
+  // The nodes that respond but have withdrawn. A request uses them if it would be unavailable otherwise.
+  struct Standby {
+    Set for_reads;
+    Set for_writes;  // Their disks work again.
+  };
+  std::shared_ptr<const Standby> OnStandby() const {
+    absl::MutexLock lock(&mutex_);
+    return standby_;
   }
   // These two are about this node, and take no lock. It counts as alive here even when it has withdrawn (health_notice.h).
   bool avoids_itself() const { return own_.load(std::memory_order_relaxed) != Own::kHealthy; }
@@ -50,11 +60,12 @@ class LivenessView {
 
   // For the gossiper. `on_suspect` is called under a lock when the first suspect since the last
   // TakeSuspects comes in; it only posts.
-  void Publish(Set alive, Set avoided = {}, Own own = Own::kHealthy) {
+  void Publish(Set alive, Set avoided = {}, Own own = Own::kHealthy, Standby standby = {}) {
     auto next = std::make_shared<const Set>(std::move(alive));
     absl::MutexLock lock(&mutex_);
     alive_ = std::move(next);
     avoided_ = std::make_shared<const Set>(std::move(avoided));
+    standby_ = std::make_shared<const Standby>(std::move(standby));
     own_ = own;
     version_.fetch_add(1, std::memory_order_release);
   }
@@ -72,6 +83,8 @@ class LivenessView {
   mutable absl::Mutex mutex_;
   std::shared_ptr<const Set> alive_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const Set> avoided_ ABSL_GUARDED_BY(mutex_) = std::make_shared<const Set>();
+  std::shared_ptr<const Standby> standby_ ABSL_GUARDED_BY(mutex_) =
+      std::make_shared<const Standby>();
   std::atomic<Own> own_ = Own::kHealthy;
   std::atomic<uint64_t> version_ = 1;
   mutable Set suspects_ ABSL_GUARDED_BY(mutex_);

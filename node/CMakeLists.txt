@@ -16,9 +16,12 @@ tholos_module(node
     health/disk_judge.cc
     health/format_hold.cc
     health/health.cc
+    health/outcome_judge.cc
     health/readiness.cc
     health/start_check.cc
     health/stop_check.cc
+    health/stop_lease.cc
+    health/trial_write.cc
     node.cc
     node_parts.cc
     notices.cc
@@ -42,8 +45,9 @@ tholos_module(node
     monitor/ring_checks.cc
     monitor/statement_control.cc
     monitor/table_checks.cc
+    monitor/table_metrics.cc
     monitor/view_rows.cc
-  SEEDED data_directory.cc datacenter_upkeep.cc health/disk_health.cc health/format_hold.cc health/readiness.cc health/start_check.cc monitor/monitor.cc monitor/statement_control.cc monitor/symptom_checks.cc
+  SEEDED data_directory.cc datacenter_upkeep.cc health/disk_health.cc health/format_hold.cc health/readiness.cc health/start_check.cc health/stop_check.cc health/stop_lease.cc monitor/monitor.cc monitor/statement_control.cc monitor/symptom_checks.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable encryption data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
@@ -104,6 +108,7 @@ add_library(tholos_server STATIC
   listen.cc
   log.cc
   log_throttle.cc
+  log_writer.cc
   grpc/runtime_settings.cc
   native/answer_room.cc
   native/changes.cc
@@ -159,6 +164,7 @@ if(THOLOS_TESTS)
       http/console_access_test.cc
       http/server_test.cc
       log_throttle_test.cc
+      log_writer_test.cc
       memory_test.cc
       native/answer_room_test.cc
       native/changes_test.cc
@@ -167,6 +173,7 @@ if(THOLOS_TESTS)
       pulse_test.cc
       request_slots_test.cc
       service_manager_test.cc
+      shard_usage_test.cc
       stop_list_test.cc
     LIBS tholos_server tholos_base_sim)
 endif()

@@ -73,7 +73,8 @@ std::vector<std::string> CertificateFiles(const Config& config) {
 ClientServer::Options GrpcOptions(const Config& config) {
   ClientServer::Options options{
       .listen = config.client(),
-      .client = {.request_bytes_max = static_cast<int64_t>(config.client_memory / 2)},
+      .client = {.request_bytes_max = static_cast<int64_t>(config.client_memory / 2),
+                 .connection_age_max = config.client_connection_age},
       .certificates = ClientCertificates(config),
       .socket = base::StrCat(config.data_directory, "/tholos.sock")};
   if (config.tls_mode(config.client_tls) != "off") options.tls = NodeFiles(config);

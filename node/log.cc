@@ -1,9 +1,12 @@
 #include "node/log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <mutex>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_join.h"
@@ -11,6 +14,7 @@
 #include "base/real/real_clock.h"
 #include "base/strings.h"
 #include "node/log_throttle.h"
+#include "node/log_writer.h"
 
 namespace tholos::node {
 namespace {
@@ -27,16 +31,43 @@ constexpr NamedLevel kLevels[] = {{"debug", Level::debug},
                                   {"error", Level::err},
                                   {"off", Level::off}};
 
+class StandardErrorSink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  LogWriter writer{STDERR_FILENO};
+  std::atomic<uint64_t> dropped = 0;
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    spdlog::memory_buf_t lines;
+    if (dropped > reported_) {
+      const std::string note = base::StrCat("node: ", dropped - reported_,
+                                            " lines were dropped, because nobody read the log");
+      formatter_->format({message.logger_name, Level::warn, note}, lines);
+    }
+    formatter_->format(message, lines);
+    if (writer.Write({lines.data(), lines.size()})) {
+      reported_ = dropped;
+    } else {
+      ++dropped;
+    }
+  }
+  void flush_() override {}
+
+  uint64_t reported_ = 0;
+};
+
 class SpdLog final : public ProcessLog {
  public:
   explicit SpdLog(const std::string& level)
-      : logger_("tholosd", std::make_shared<spdlog::sinks::stderr_sink_mt>()),
-        at_start_(spdlog::level::from_str(level)),
-        root_(at_start_) {
+      : logger_("tholosd", sink_), at_start_(spdlog::level::from_str(level)), root_(at_start_) {
     logger_.set_level(Level::trace);
     logger_.set_pattern("%Y-%m-%dT%H:%M:%S.%e%z %l %v");
-    logger_.flush_on(Level::info);
   }
+  ~SpdLog() override { Flush(); }
+
+  void Flush() override { sink_->writer.Flush(absl::Seconds(1)); }
+  uint64_t DroppedLines() const override { return sink_->dropped; }
+  absl::Duration StalledFor() const override { return sink_->writer.StalledFor(); }
 
   void Write(base::Severity severity, std::string_view part, std::string_view line) override {
     const Level level = LevelOf(severity);
@@ -109,6 +140,7 @@ class SpdLog final : public ProcessLog {
     return own == own_.end() ? root_ : own->second;
   }
 
+  const std::shared_ptr<StandardErrorSink> sink_ = std::make_shared<StandardErrorSink>();
   spdlog::logger logger_;
   const Level at_start_;
   mutable absl::Mutex mutex_;

@@ -1,6 +1,7 @@
 // The operator's log of the server program, on standard error.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "base/log.h"
 
 namespace tholos::node {
@@ -27,6 +29,11 @@ class ProcessLog : public base::Log {
   virtual void ResetLevels() = 0;
   // kRoot, and each part with its own.
   virtual std::map<std::string, std::string> Levels() const = 0;
+
+  // These are about a reader that does not keep up (log_writer.h). Flush waits for it for a second at most.
+  virtual void Flush() {}
+  virtual uint64_t DroppedLines() const { return 0; }
+  virtual absl::Duration StalledFor() const { return absl::ZeroDuration(); }
 };
 
 // `level`: debug, info, warn or error.

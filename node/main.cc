@@ -36,10 +36,13 @@ int Main(int argc, char** argv) {
   }
   const auto log = MakeProcessLog(config->log_level);
   absl::Status status = CompleteAddresses(&*config);
-  bool restarts = false;
-  if (status.ok()) status = Serve(*config, arguments, *log, &restarts);
-  if (HasMigrated(status)) status = Serve(*config, arguments, *log, &restarts);
-  if (status.ok() && restarts) status = ExecuteAgain(argv);
+  Restart restart = Restart::kNone;
+  if (status.ok()) status = Serve(*config, arguments, *log, &restart);
+  if (HasMigrated(status)) status = Serve(*config, arguments, *log, &restart);
+  if (status.ok() && restart != Restart::kNone) {
+    log->Flush();
+    status = ExecuteAgain(restart, argv);
+  }
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));
   return ServiceManager().Fail(status, 1);

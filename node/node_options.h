@@ -85,6 +85,9 @@ struct NodeOptions : Settings {
   std::function<bool()> takes_drivers = nullptr;
   // Its commit log has failed, and the disk works again: it is to be stopped and started. On shard 0.
   std::function<void()> restart = nullptr;
+  // The same for `tholos restart`, and why that would not work now. Either may be null.
+  std::function<void()> restart_for_operator = nullptr;
+  std::function<std::string()> restart_obstacle = nullptr;
   uint32_t known_format_level = 0;  // Simulations pose as an earlier release with it. 0: this one's
   std::shared_ptr<encryption::Keyring> keyring;  // Null: nothing is encrypted.
   // Reads the key file into the keyring again. It is called on shard 0, and may be null.

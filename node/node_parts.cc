@@ -166,6 +166,9 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.mutation_bytes_max = options_.engine.mutation_bytes_max;
   options.read_bytes_max = ReadBytesOfShard(options.read_bytes_max);
   options.hints.directory = base::StrCat(options_.data_directory, "/hints");
+  options.hints.disk_room = [this] {
+    return static_cast<uint64_t>(std::max<int64_t>(0, disk_->space().LastingRoom()));
+  };
   options.normalize_statement = cql::NormalizeStatement;
   options.page_tombstones_max = page_tombstones_max_;
   options.faults = options_.faults;
@@ -268,9 +271,9 @@ void NodeImpl::AttachBackups() {
 }
 
 void NodeImpl::BuildHealth() {
-  health_ = std::make_unique<Health>(HealthContext{*this, options_, deps_, *gossiper_,
-                                                   cluster_->membership(), *disk_, encryption_,
-                                                   std::bind_front(&NodeImpl::roles, this)});
+  health_ = std::make_unique<Health>(
+      HealthContext{*this, options_, deps_, *gossiper_, cluster_->membership(), *disk_, *engine_,
+                    failures_, encryption_, std::bind_front(&NodeImpl::roles, this)});
   stops_.Add(StopStage::kWork, [this] { health_->BeginStop(jobs_.scope()); });
 }
 

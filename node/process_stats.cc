@@ -59,8 +59,10 @@ void Append(std::string* out, const char* name, const char* kind, const char* he
 }  // namespace
 
 ProcessMetrics::ProcessMetrics(base::Metrics& metrics, std::string data_directory,
-                               const std::string& version, int64_t started_wall_seconds)
+                               const std::string& version, int64_t started_wall_seconds,
+                               const ProcessLog& log)
     : metrics_(metrics),
+      log_(log),
       data_directory_(std::move(data_directory)),
       started_wall_seconds_(started_wall_seconds),
       disk_bytes_(
@@ -96,6 +98,7 @@ void ProcessMetrics::ReadHost() const {
 
 void ProcessMetrics::Describe(HostFacts* facts) const {
   ReadHost();
+  facts->log_stalled_for = log_.StalledFor();
   facts->disk_bytes = disk_bytes_.value();
   facts->disk_free_bytes = disk_free_bytes_.value();
   for (const auto& [path, gauge] : expiries_) {
@@ -121,6 +124,9 @@ std::string ProcessMetrics::RenderText() const {
          static_cast<double>(OpenFiles()));
   Append(&text, "process_max_fds", "gauge", "Files and sockets that may be open",
          static_cast<double>(OpenFilesMax()));
+  Append(&text, "tholos_log_dropped_lines_total", "counter",
+         "Lines of the log that were dropped because nobody read it",
+         static_cast<double>(log_.DroppedLines()));
   return text;
 }
 

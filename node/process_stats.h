@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/metrics.h"
+#include "node/log.h"
 
 namespace tholos::node {
 
@@ -27,17 +28,18 @@ ProcessStats ReadProcessStats();
 class ProcessMetrics {
  public:
   ProcessMetrics(base::Metrics& metrics, std::string data_directory, const std::string& version,
-                 int64_t started_wall_seconds);
+                 int64_t started_wall_seconds, const ProcessLog& log);
   // Before the first RenderText. Each rendering reads the files, because they can be replaced.
   void WatchCertificates(const std::vector<std::string>& paths);
   std::string RenderText() const;
-  // Fills in the disk and the certificates.
+  // Fills in the disk, the certificates and the log.
   void Describe(HostFacts* facts) const;
 
  private:
   void ReadHost() const;
 
   base::Metrics& metrics_;
+  const ProcessLog& log_;
   const std::string data_directory_;
   const int64_t started_wall_seconds_;
   base::Gauge& disk_bytes_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <optional>
 
 #include "absl/strings/str_join.h"
@@ -11,7 +12,7 @@
 #include "backup/s3/real_stores.h"
 #include "base/annotate.h"
 #include "base/real/block_on.h"
-#include "base/real/blocking_pool.h"
+#include "base/real/outside_files.h"
 #include "base/real/real_clock.h"
 #include "base/real/real_executor.h"
 #include "base/real/real_file_system.h"
@@ -136,7 +137,8 @@ struct Watchers {
   const ServiceManager& manager;
   http::Pages& pages;
   Withdrawal::Deps withdrawal;
-  bool* restarts;
+  const std::atomic<Restart>& wanted;  // by whoever has sent kRestartSignal
+  Restart* restart;
 };
 
 // Null where no port was asked for and the usual one is taken, or none is wanted.
@@ -166,12 +168,13 @@ absl::Status ServeDrivers(const Config& config, const Doors& doors, DriverDoor& 
                    doors.executor.shard_count(), " shards, data in ", config.data_directory));
   const Withdrawal withdrawal(watchers.withdrawal);
   const int number = WaitForSignal();
-  *watchers.restarts = number == kRestartSignal;
+  const bool restarts = number == kRestartSignal;
+  if (restarts) *watchers.restart = watchers.wanted;
   watchers.pages.SetDrivers(nullptr, "stopping");
-  watchers.manager.Tell(*watchers.restarts ? "STATUS=Restarting" : "STOPPING=1\nSTATUS=Stopping");
+  watchers.manager.Tell(restarts ? "STATUS=Restarting" : "STOPPING=1\nSTATUS=Stopping");
   const std::string stopping =
       base::StrCat("stopping (", number == SIGTERM ? "SIGTERM" : "SIGINT", ")");
-  doors.log.Info("node", *watchers.restarts ? "restarting" : stopping);
+  doors.log.Info("node", restarts ? "restarting" : stopping);
   EndOnNextSignal();
   drivers.ShutForGood();
   return absl::OkStatus();
@@ -187,35 +190,52 @@ std::unique_ptr<base::RealExecutor> StartExecutor(const Config& config, const ba
       {.shards = config.shards > 0 ? config.shards : cores, .background = std::max(1, cores / 2)},
       clock);
   if (!base::BlockOn(executor->shard(0), HasIoRing())) {
-    log.Info(
-        "node",
-        "io_uring is not available, as in Docker by default: using epoll and threads for disk I/O");
+    log.Info("node",
+             "io_uring is not available, as in Docker by default or before Linux 5.13: using epoll "
+             "and threads for disk I/O");
   }
   return executor;
 }
 
+// A key server or a file can hang. The calls copy what they use, because they may outlast the node.
 template <typename Call>
-auto RunOnThread(base::BlockingPool* thread, Call call) -> base::Task<decltype(call())> {
-  co_return co_await thread->Run(call);
+auto RunOutside(const std::atomic<bool>* stopping, Call call) -> base::Task<decltype(call())> {
+  using Result = decltype(call());
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto calls,
+                             base::OutsideCalls::To("a settings file, key file or key server"));
+  auto task = [call = std::move(call)] { return base::Task<Result>::Ready(call()); };
+  co_return co_await calls->template Run<Result>(std::move(task), {.stop = stopping});
 }
 
-// A key server or a file can hang, so they are read on a thread of their own. The arguments outlive the node.
+base::Task<uint64_t> HashStartInputs(std::vector<std::string> files,
+                                     const std::atomic<bool>* stopping) {
+  auto hash = [files = std::move(files)]() -> absl::StatusOr<uint64_t> {
+    return HashOfFiles(files);
+  };
+  // The change makes the node rehearse its start, which reports the error.
+  co_return (co_await RunOutside(stopping, std::move(hash))).value_or(0);
+}
+
+// A pipe cannot be read again.
+bool CanReadSettingsAgain(const Arguments& arguments) {
+  std::error_code ignored;
+  return !std::filesystem::is_other(arguments.config_file, ignored);
+}
+
+// The arguments outlive the node.
 void FollowFilesOfStart(const Arguments& arguments, const Config& config,
-                        base::BlockingPool* thread, NodeOptions* options) {
-  options->reload_keys = [&config, thread, keyring = options->keyring] {
-    return RunOnThread(thread, [&config, keyring] {
-      return backup::LoadKeyFile(config.master_key, keyring.get());
+                        const std::atomic<bool>* stopping, NodeOptions* options) {
+  options->reload_keys = [&config, stopping, keyring = options->keyring] {
+    return RunOutside(stopping, [path = config.master_key, keyring] {
+      return backup::LoadKeyFile(path, keyring.get());
     });
   };
-  options->hash_start_inputs = [&arguments, &config, thread] {
-    return RunOnThread(thread,
-                       [&] { return HashOfFiles({arguments.config_file, config.master_key}); });
+  options->hash_start_inputs = [&arguments, &config, stopping] {
+    return HashStartInputs({arguments.config_file, config.master_key}, stopping);
   };
-  // A pipe cannot be read again.
-  std::error_code ignored;
-  const bool rereads = !std::filesystem::is_other(arguments.config_file, ignored);
-  options->rehearse_start = [&arguments, &config, thread, rereads] {
-    return RunOnThread(thread, [&arguments, &config, rereads] {
+  const bool rereads = CanReadSettingsAgain(arguments);
+  options->rehearse_start = [&arguments, &config, stopping, rereads] {
+    return RunOutside(stopping, [arguments, config, rereads] {
       return RehearseStart(config, rereads ? ReadConfig(arguments) : config);
     });
   };
@@ -224,7 +244,7 @@ void FollowFilesOfStart(const Arguments& arguments, const Config& config,
 }  // namespace
 
 absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog& log,
-                   bool* restarts) {
+                   Restart* restart) {
   std::shared_ptr<encryption::Keyring> keyring;
   if (!config.master_key.empty()) {
     keyring = std::make_shared<encryption::Keyring>();
@@ -238,34 +258,42 @@ absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog&
   const ServiceManager manager;
   manager.Tell("STATUS=Starting");
   ProcessMetrics process_metrics(metrics, config.data_directory, base::Release(),
-                                 clock.WallSeconds());
+                                 clock.WallSeconds(), log);
   process_metrics.WatchCertificates(CertificateFiles(config));
   const Pulse pulse(*executor, clock, [&manager] { manager.Tell("WATCHDOG=1"); });
-  http::Pages pages(process_metrics, pulse);
+  http::Pages pages(
+      process_metrics, pulse,
+      {.has_console = config.console, .hides_tables = config.authenticator == "password"});
   const auto console = http::Console::Open(config, executor->shard(0));
   if (!console.ok()) return console.status();
   const auto http = OpenHttp(config, clock, log, pages, **console);
   if (!http.ok()) return http.status();
-  base::RealFileSystem files(*executor);
+  std::atomic<bool> stopping = false;
+  base::RealFileSystem own_files(*executor);
+  const auto files_outside = [&](std::string resource) {
+    return base::MakeOutsideFiles(
+        {std::move(resource), {.stop = &stopping}, &own_files, config.data_directory});
+  };
+  const auto files = files_outside("a directory outside the data directory");
+  const auto audit_files = files_outside("the directory of the audit log");
   base::Loop& shard = executor->shard(0);
   rpc::GrpcTransport transport(InternodeOptions(config), {*executor, clock, random, metrics, log});
-  const auto audit = OpenAudit(config, {clock, executor->background(), files, metrics, log});
+  const auto audit = OpenAudit(config, {clock, executor->background(), *audit_files, metrics, log});
   if (!audit.ok()) return audit.status();
   const std::vector<std::string> open = OpenToOthers(config, log);
   WarnOfInternodePort(config, log);
   FatalError fatal;
   rpc::DnsResolver resolver;
   NodeOptions options = ToNodeOptions(config);
-  base::BlockingPool key_thread(1);
   options.keyring = keyring;
-  FollowFilesOfStart(arguments, config, &key_thread, &options);
+  FollowFilesOfStart(arguments, config, &stopping, &options);
   RuntimeSettings settings(config, log);
   options.changed_settings = [&settings] { return settings.Changed(); };
   options.take_stored_settings = [&settings](Node& node) { return settings.TakeStored(node); };
   RelayedCalls relayed(settings, log, process_metrics);
   options.run_relayed_call = std::bind_front(&RelayedCalls::Respond, &relayed);
   options.resolver = &resolver;
-  const auto stores = backup::MakeRealStores(files, random);
+  const auto stores = backup::MakeRealStores(random);
   options.backup.stores = stores.get();
   options.on_fatal_error = [&fatal](const absl::Status& why) { fatal.StopProcess(why); };
   options.audit = audit->get();
@@ -283,6 +311,16 @@ absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog&
       return fatal.StopProcess(
           absl::DataLossError("the commit log has failed while the node joined"));
     (void)kill(getpid(), kRestartSignal);
+  };
+  std::atomic<Restart> wanted = Restart::kSameProgram;
+  options.restart_for_operator = [&wanted] {
+    wanted = Restart::kInstalledProgram;
+    (void)kill(getpid(), kRestartSignal);
+  };
+  options.restart_obstacle = [&, rereads = CanReadSettingsAgain(arguments)]() -> std::string {
+    if (!rereads) return "its settings came from a pipe";
+    if (driver_door == nullptr) return "it is still starting or joining";
+    return std::string(CheckInstalledProgram().message());
   };
   options.host_facts = [&](HostFacts* facts) {
     process_metrics.Describe(facts);
@@ -302,14 +340,18 @@ absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog&
   }
 
   std::optional<EndsOnSignal> until_up(std::in_place, log, fatal);
-  auto node = base::BlockOn(shard, Node::Start(std::move(options), {clock, random, *executor, files,
-                                                                    transport, metrics, log}));
+  auto node = base::BlockOn(
+      shard,
+      Node::Start(std::move(options), {clock, random, *executor, *files, transport, metrics, log}));
   until_up.reset();
   if (!node.ok()) return node.status();
   pages.SetReadiness(&(*node)->health().readiness);
   relayed.Attach(**node);
-  std::optional<ShardUsage> usage(std::in_place,
-                                  ShardUsage::Deps{*executor, (*node)->queries(), metrics, log});
+  std::optional<ShardUsage> usage(
+      std::in_place,
+      ShardUsage::Deps{*executor,
+                       std::bind_front(&cql::QueryProcessor::NameOfClass, &(*node)->queries()),
+                       metrics, log});
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
   native::ServerOptions native_options = NativeOptions(config);
   ClientServer::Options grpc_options = GrpcOptions(config);
@@ -327,10 +369,16 @@ absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog&
       std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
       {*executor, clock, **node, log, drivers, logins, relayed, open}, metrics);
   absl::Status status = server.status();
-  (*console)->Attach(**node, (*node)->queries(), (*node)->roles(), logins, process_metrics);
+  (*console)->Attach(**node, (*node)->queries(), (*node)->roles(), logins, process_metrics,
+                     (*node)->failures());
   if (status.ok())
     status = ServeDrivers(config, doors, drivers,
-                          {manager, pages, {**node, drivers, **server, log}, restarts});
+                          {manager,
+                           pages,
+                           {**node, (*node)->health().readiness, drivers, **server, log},
+                           wanted,
+                           restart});
+  stopping = true;
   drivers.ShutForGood();
   (*console)->Detach();
   if (server.ok() && !fatal.status().ok()) (*server)->SkipNotice();

@@ -4,12 +4,13 @@
 #include "absl/status/status.h"
 #include "node/command_line.h"
 #include "node/log.h"
+#include "node/self_restart.h"
 
 namespace tholos::node {
 
-// Returns after a signal or an error, when all has stopped. `restarts` says whether the process is to execute itself again.
+// Returns after a signal or an error, when all has stopped. `restart` says whether the process is to execute itself again.
 // REQUIRES: BlockSignals was called.
 absl::Status Serve(const Config& config, const Arguments& arguments, ProcessLog& log,
-                   bool* restarts);
+                   Restart* restart);
 
 }  // namespace tholos::node

@@ -21,6 +21,9 @@ ServiceManager::ServiceManager() {
   if (address_.size() >= sizeof(sockaddr_un::sun_path)) return;
   if (address_[0] == '@') address_[0] = '\0';  // no file, but a name in the kernel
   socket_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  // A manager that does not read must not hold the node up.
+  const timeval patience{.tv_sec = 1, .tv_usec = 0};
+  setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
 }
 
 ServiceManager::~ServiceManager() {

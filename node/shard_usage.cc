@@ -17,7 +17,9 @@ constexpr absl::Duration kStallLogPeriod = absl::Minutes(1);
 
 }  // namespace
 
-ShardUsage::ShardUsage(Deps deps) : deps_(deps) { base::BlockOn(deps_.executor.shard(0), Start()); }
+ShardUsage::ShardUsage(Deps deps) : deps_(std::move(deps)) {
+  base::BlockOn(deps_.executor.shard(0), Start());
+}
 
 ShardUsage::~ShardUsage() { base::BlockOn(deps_.executor.shard(0), Stop()); }
 
@@ -55,7 +57,7 @@ base::Task<base::RealLoop::Stalls> ShardUsage::Collect(int shard) const {
     deps_.metrics
         .AddCounter("tholos_shard_busy_microseconds_total",
                     "Time that shards have worked, by role.",
-                    {{"role", std::string(deps_.queries.NameOfClass(work_class))}})
+                    {{"role", std::string(deps_.name_of_class(work_class))}})
         .Add(nanos / 1000);
   }
   co_return loop.TakeStalls();
@@ -71,7 +73,7 @@ base::Task<void> ShardUsage::Report(int shard, base::RealLoop::Stalls stalls) co
   deps_.log.Info("stall", base::StrCat("shard ", shard, " was held for ",
                                        absl::ToInt64Milliseconds(stalls.time), " ms by work for ",
                                        absl::Utf8SafeCEscape(base::ToAbsl(
-                                           deps_.queries.NameOfClass(stalls.owner.work_class))),
+                                           deps_.name_of_class(stalls.owner.work_class))),
                                        " that began in ", place));
   co_return;
 }

@@ -1,13 +1,16 @@
 // ShardUsage: once a second, turns what the shards' loops have measured into metrics, and logs the work that has stalled one.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
 #include "base/executor.h"
 #include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/real/real_executor.h"
 #include "base/real/real_loop.h"
-#include "cql/query_processor.h"
 
 namespace tholos::node {
 
@@ -17,7 +20,7 @@ class ShardUsage {
   // All outlive it.
   struct Deps {
     base::RealExecutor& executor;
-    const cql::QueryProcessor& queries;
+    std::function<std::string_view(uint32_t work_class)> name_of_class;
     base::Metrics& metrics;
     base::Log& log;
   };

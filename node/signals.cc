@@ -62,7 +62,7 @@ absl::Status FatalError::status() const {
   return status_;
 }
 
-EndsOnSignal::EndsOnSignal(base::Log& log, const FatalError& fatal)
+EndsOnSignal::EndsOnSignal(ProcessLog& log, const FatalError& fatal)
     : signals_(DescriptorOfSignals(EndingSignals())),
       done_(eventfd(0, EFD_CLOEXEC)),
       log_(log),
@@ -82,9 +82,10 @@ void EndsOnSignal::Watch() {
   while (poll(fds, 2, -1) < 0 && errno == EINTR) {
   }
   if (fds[1].revents != 0 || fds[0].revents == 0) return;
-  if (!fatal_.status().ok()) _exit(1);
-  log_.Info("node", "stopped before it was up");
-  _exit(0);
+  const bool has_failed = !fatal_.status().ok();
+  if (!has_failed) log_.Info("node", "stopped before it was up");
+  log_.Flush();
+  _exit(has_failed ? 1 : 0);
 }
 
 }  // namespace tholos::node

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "base/log.h"
+#include "node/log.h"
 
 namespace tholos::node {
 
@@ -31,7 +31,7 @@ class FatalError {
 // Until it is destroyed a signal ends the process at once, with 0 unless there is a fatal error: a start may be cut off anywhere.
 class EndsOnSignal {
  public:
-  EndsOnSignal(base::Log& log, const FatalError& fatal);
+  EndsOnSignal(ProcessLog& log, const FatalError& fatal);
   ~EndsOnSignal();
 
  private:
@@ -39,7 +39,7 @@ class EndsOnSignal {
 
   const int signals_;
   const int done_;
-  base::Log& log_;
+  ProcessLog& log_;
   const FatalError& fatal_;
   std::thread thread_;
 };

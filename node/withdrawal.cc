@@ -2,6 +2,7 @@
 
 #include "base/real/threads.h"
 #include "base/strings.h"
+#include "node/health/readiness.h"
 
 namespace tholos::node {
 
@@ -15,11 +16,12 @@ Withdrawal::~Withdrawal() {
 
 void Withdrawal::Run() {
   bool is_closed = false;
-  bool had_withdrawn = false;
-  while (!stopping_.WaitForNotificationWithTimeout(absl::Milliseconds(250))) {
+  bool was_healthy = true;
+  while (!stopping_.WaitForNotificationWithTimeout(absl::Milliseconds(100))) {
     const bool has_withdrawn = deps_.node.liveness().has_withdrawn();
-    if (std::exchange(had_withdrawn, has_withdrawn) != has_withdrawn)
-      deps_.server.ReportHealthy(!has_withdrawn);
+    const bool is_healthy = deps_.readiness.CanCoordinate();
+    if (std::exchange(was_healthy, is_healthy) != is_healthy)
+      deps_.server.ReportHealthy(is_healthy);
     if (has_withdrawn == is_closed) continue;
     if (has_withdrawn) {
       deps_.drivers.Suspend();

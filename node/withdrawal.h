@@ -1,4 +1,5 @@
-// Withdrawal: sends the clients away while the node has withdrawn (health/disk_judge.h), and lets them back afterwards.
+// Withdrawal: sends the clients away while the node has withdrawn (health/disk_judge.h), and lets them back afterwards. It also
+// keeps gRPC's health service current.
 #pragma once
 
 #include <thread>
@@ -9,11 +10,14 @@
 
 namespace tholos::node {
 
+class Readiness;
+
 // It has a thread, because closing the drivers' port blocks.
 class Withdrawal {
  public:
   struct Deps {
     const ClusterMember& node;
+    const Readiness& readiness;
     DriverDoor& drivers;
     ClientServer& server;
     base::Log& log;

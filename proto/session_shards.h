@@ -1,4 +1,4 @@
-// The gRPC metadata by which a client binds a Session to one shard of a node (docs/reference/grpc-api.md).
+// The gRPC metadata by which a client binds a Session to one shard of a node, asks for notices, and keeps its login (docs/reference/grpc-api.md).
 #pragma once
 
 #include <charconv>
@@ -13,6 +13,10 @@ inline constexpr char kShardHeader[] = "tholos-shard";
 inline constexpr char kShardCountHeader[] = "tholos-shard-count";
 // In a response, the ignored bits of a token (base/sharding.h). Absent: 0.
 inline constexpr char kShardingBitsHeader[] = "tholos-sharding-ignore-msb";
+// In a request, it asks for the message Notice.
+inline constexpr char kNoticesHeader[] = "tholos-notices";
+// In a request, a secret by which a Session takes over the login of an earlier one on its connection.
+inline constexpr char kLoginKeyHeader[] = "tholos-login-key";
 
 // The header's value, if it is present and a number from 0 to `max`. `metadata` is a multimap of gRPC.
 template <typename Metadata>

@@ -291,10 +291,14 @@ void Scheduler::NoticeChanges() {
 
 void Scheduler::Start(coordinator::RepairNeeds& needs) {
   const base::WorkOwner owner = base::WorkOwner::Maintenance();
-  context_.runner.Start(
-      {.name = "repair.passes", .period = kTick, .jitter = &random_, .owner = owner},
-      &Scheduler::Run, this);
+  context_.runner.Start({.name = "repair.passes",
+                         .is_bulk = true,
+                         .period = kTick,
+                         .jitter = &random_,
+                         .owner = owner},
+                        &Scheduler::Run, this);
   context_.runner.Start({.name = "repair.missed_writes",
+                         .is_bulk = true,
                          .period = kNeedsInterval,
                          .jitter = &random_,
                          .owner = owner},

@@ -177,12 +177,15 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
 
 void Scrubber::Start() {
   const base::WorkOwner owner = base::WorkOwner::Maintenance();
-  context_.runner.Start(
-      {.name = "repair.damaged_files", .period = kSuspectsInterval, .owner = owner},
-      &Scrubber::WatchSuspects, this);
+  context_.runner.Start({.name = "repair.damaged_files",
+                         .is_bulk = true,
+                         .period = kSuspectsInterval,
+                         .owner = owner},
+                        &Scrubber::WatchSuspects, this);
   if (context_.options.scrub_interval != absl::InfiniteDuration())
-    context_.runner.Start({.name = "repair.scrub", .period = kScrubLook, .owner = owner},
-                          &Scrubber::ScrubSlowly, this);
+    context_.runner.Start(
+        {.name = "repair.scrub", .is_bulk = true, .period = kScrubLook, .owner = owner},
+        &Scrubber::ScrubSlowly, this);
 }
 
 base::Task<absl::Status> Scrubber::WatchSuspects() {

@@ -293,10 +293,11 @@ Task<absl::StatusOr<std::string>> RangeFetcher::ReadWithRetries(const Request& r
     if (request.stop()) co_return Stopped();
     if (attempt > 0) co_await base::SleepFor(kRetry);
     bytes = co_await Ask(request, rpc::Verb::kRangeRead, Encode(piece), kReadTimeout);
-    NoteWait(request, bytes.status(), attempt);
+    // A source that keeps to its limit holds nothing up.
+    const bool is_paced = absl::IsResourceExhausted(bytes.status());
+    NoteWait(request, is_paced ? absl::OkStatus() : bytes.status(), attempt);
     if (bytes.ok() || !MayPass(bytes.status())) break;
-    // The source keeps to its limit.
-    if (absl::IsResourceExhausted(bytes.status())) attempt = 0;
+    if (is_paced) attempt = 0;
   }
   if (bytes.ok() && request.received != nullptr) *request.received += bytes->size();
   co_return bytes;

@@ -46,7 +46,11 @@ inline constexpr Feature<14> kUnconfirmedResults;  // replica/unconfirmed_result
 inline constexpr Feature<14> kCommitPause;         // backup/commit_pause.h
 inline constexpr Feature<14> kShippedBatches;      // backup/batch_replay.h
 inline constexpr Feature<14> kMergedExpiry;        // sstable::TableStatistics::merged_expiry
-inline constexpr Feature<14> kPurgeReports;        // node/purge/reports.h
+inline constexpr Feature<14> kStopLease;           // node/health/stop_lease.h
+inline constexpr Feature<14> kScanIds;             // cql/paging.h
+inline constexpr Feature<14>
+    kViewDetails;  // Reports have row counts, and running statements their tables.
+inline constexpr Feature<14> kPurgeReports;  // node/purge/reports.h
 inline constexpr Feature<14>
     kNodeFile;  // Version 4 of node.meta keeps earlier releases from starting.
 

@@ -3,6 +3,7 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "data/codec.h"
+#include "sstable/header_value.h"
 
 namespace tholos::sstable {
 
@@ -32,23 +33,29 @@ void EncodeHeader(const data::PartitionHeader& header, std::string* out) {
   if (header.static_row.has_value()) data::EncodeRowBody(*header.static_row, out);
 }
 
-absl::Status DecodeHeader(std::string_view value, data::PartitionHeader* header) {
+absl::StatusOr<HeaderValue> SplitHeader(std::string_view value) {
   base::Reader in(value);
-  header->deletion = data::Deletion();
-  header->static_row.reset();
-  if (value.size() == 1 && value[0] == kBareHeader) return absl::OkStatus();
+  HeaderValue header;
   const uint8_t flags = in.U8();
   if ((flags & ~(kHeaderDeletion | kHeaderStaticRow)) != 0) in.Fail();
   if ((flags & kHeaderDeletion) != 0) {
-    header->deletion = data::DecodeDeletion(&in);
-    if (header->deletion.live()) in.Fail();
+    header.deletion = data::DecodeDeletion(&in);
+    if (header.deletion.live()) in.Fail();
   }
-  if ((flags & kHeaderStaticRow) != 0 && in.ok()) {
-    header->static_row.emplace();
-    THOLOS_RETURN_IF_ERROR(data::DecodeRowBody(&in, &*header->static_row));
-  }
-  if (!in.AtEnd()) in.Fail();
-  return in.status("partition header");
+  header.static_body = in.rest();
+  if (header.static_body.empty() == ((flags & kHeaderStaticRow) != 0)) in.Fail();
+  THOLOS_RETURN_IF_ERROR(in.status("partition header"));
+  return header;
+}
+
+absl::Status DecodeHeader(std::string_view value, data::PartitionHeader* header) {
+  header->deletion = data::Deletion();
+  header->static_row.reset();
+  if (value.size() == 1 && value[0] == kBareHeader) return absl::OkStatus();
+  THOLOS_ASSIGN_OR_RETURN(const HeaderValue split, SplitHeader(value));
+  header->deletion = split.deletion;
+  if (split.static_body.empty()) return absl::OkStatus();
+  return DecodeRow(split.static_body, &header->static_row.emplace());
 }
 
 void EncodeChange(const data::Deletion& deletion, std::string* out) {

@@ -20,25 +20,28 @@ TableCursor::TableCursor(std::shared_ptr<const SSTable> table, ReadPattern patte
       read_ahead_bytes_max_(read_ahead_bytes_max),
       root_(table_->root_) {}
 
+void TableCursor::BeginSeek(Move move, std::string_view key) {
+  move_ = move;
+  seeks_ = true;
+  target_.Assign(key);
+}
+
 bool TableCursor::TrySeekAtOrAfter(std::string_view key) {
   if (SeekInBlock(key)) return true;
-  move_ = Move::kSeekAtOrAfter;
-  target_.Assign(key);
+  BeginSeek(Move::kSeekAtOrAfter, key);
   return Continue();
 }
 
 bool TableCursor::TrySeekBefore(std::string_view key) {
   if (SeekInBlock(key)) return data_.cursor.Previous();
-  move_ = Move::kSeekBefore;
-  target_.Assign(key);
+  BeginSeek(Move::kSeekBefore, key);
   return Continue();
 }
 
 bool TableCursor::TrySeekAtOrBefore(std::string_view key) {
   if (valid() && data_.cursor.key() == key) return true;
   if (SeekInBlock(key)) return data_.cursor.key() == key || data_.cursor.Previous();
-  move_ = Move::kSeekAtOrBefore;
-  target_.Assign(key);
+  BeginSeek(Move::kSeekAtOrBefore, key);
   return Continue();
 }
 
@@ -51,12 +54,18 @@ bool TableCursor::SeekInBlock(std::string_view key) {
 }
 
 bool TableCursor::TryNextBlock() {
+  seeks_ = false;
+  return EnterNextBlock();
+}
+
+bool TableCursor::EnterNextBlock() {
   move_ = Move::kNextBlock;
   stage_ = Stage::kStep;
   return Continue();
 }
 
 bool TableCursor::TryPreviousBlock() {
+  seeks_ = false;
   move_ = Move::kPreviousBlock;
   stage_ = Stage::kStep;
   return Continue();
@@ -86,7 +95,7 @@ bool TableCursor::ContinueSeekAtOrAfter() {
   if (!page_.cursor.valid() && !page_.cursor.Next()) return Fail(page_, "empty");
   if (!Load(page_.cursor, &data_)) return false;
   data_.cursor.SeekAtOrAfter(target_.view());
-  return data_.cursor.valid() || TryNextBlock();
+  return data_.cursor.valid() || EnterNextBlock();
 }
 
 bool TableCursor::ContinueSeekBefore(void (BlockCursor::*seek)(std::string_view)) {
@@ -194,6 +203,13 @@ base::Task<absl::Status> TableCursor::Complete() {
   co_return status_;
 }
 
+// Seeks through short partitions go from one block to the next, like a scan.
+bool TableCursor::ReadsAhead() const {
+  if (!CachesMissing()) return true;
+  return pattern_ == ReadPattern::kPaged && data_.cursor.block() != nullptr &&
+         missing_.offset == data_.handle.end();
+}
+
 bool TableCursor::TryFetch() {
   if (missing_.end() > table_->footer_.body_bytes) {
     status_ =
@@ -203,7 +219,7 @@ bool TableCursor::TryFetch() {
   if (missing_.offset >= ahead_offset_ && missing_.end() <= ahead_offset_ + ahead_.size())
     return ParseMissing();
   uint64_t length = missing_.stored_bytes;
-  if (!ReadsAtRandom()) {
+  if (ReadsAhead()) {
     const uint64_t rest = table_->footer_.body_bytes - missing_.offset;
     const uint64_t wanted = std::max<uint64_t>(2 * ahead_.size(), kReadAheadBytesMin);
     length = std::max(length, std::min({rest, wanted, read_ahead_bytes_max_}));
@@ -232,7 +248,7 @@ bool TableCursor::ParseMissing() {
   status_ = block.status();
   if (!block.ok()) return false;
   fetched_ = *std::move(block);
-  if (ReadsAtRandom() && table_->options_.cache != nullptr)
+  if (CachesMissing() && table_->options_.cache != nullptr)
     table_->options_.cache->Put(table_->footer_.file_id, missing_.offset, fetched_);
   return true;
 }

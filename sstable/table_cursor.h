@@ -64,11 +64,14 @@ class TableCursor {
   // How far kNextBlock and kPreviousBlock have come.
   enum class Stage { kStep, kPage, kData };
 
-  // Whether the missing block is read alone, and cached.
-  bool ReadsAtRandom() const {
+  // A reader that seeks uses little of each block, so it is likely to want the same blocks again.
+  bool CachesMissing() const {
     return pattern_ == ReadPattern::kRandom ||
-           (pattern_ == ReadPattern::kPaged && data_.cursor.block() == nullptr);
+           (pattern_ == ReadPattern::kPaged && (seeks_ || data_.cursor.block() == nullptr));
   }
+  bool ReadsAhead() const;
+  void BeginSeek(Move move, std::string_view key);
+  bool EnterNextBlock();
   bool SeekInBlock(std::string_view key);
   bool TryNextBlock();
   bool TryPreviousBlock();
@@ -94,6 +97,7 @@ class TableCursor {
   Slot data_{"data block", {}, {}};
 
   Move move_ = Move::kSeekAtOrAfter;
+  bool seeks_ = false;  // The present move began as a seek.
   Stage stage_ = Stage::kStep;
   KeyBuffer target_;
   absl::Status status_;

@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "sstable/entry.h"
+#include "sstable/header_value.h"
 
 namespace tholos::sstable {
 namespace {
@@ -34,6 +35,7 @@ TableSource::TableSource(std::shared_ptr<const SSTable> table, const data::Selec
       range_(options.range),
       cursor_(std::move(table), options.pattern, options.read_ahead_bytes_max),
       has_ranges_(cursor_.table().metadata().statistics.range_tombstones > 0),
+      defers_static_rows_(options.defers_static_rows),
       ended_(options.empty || (selection.key.has_value() && !selection.Selects(*selection.key))),
       slices_(selection) {}
 
@@ -147,9 +149,24 @@ Step TableSource::TakeHeader() {
 }
 
 Step TableSource::TakeHeaderValue(std::string_view value) {
-  if (absl::Status status = DecodeHeader(value, &header_); !status.ok())
-    return Fail(cursor_.Corrupt(base::ToStd(status.message())));
-  return Step::kPartition;
+  header_.static_row.reset();
+  header_.deletion = {};
+  static_body_ = {};
+  if (value == std::string_view(&kBareHeader, 1)) return Step::kPartition;
+  const absl::StatusOr<HeaderValue> split = SplitHeader(value);
+  if (!split.ok()) return Fail(cursor_.Corrupt(base::ToStd(split.status().message())));
+  header_.deletion = split->deletion;
+  static_body_ = split->static_body;
+  if (defers_static_rows_) return Step::kPartition;
+  absl::Status decoded = DecodeStaticRow();
+  return decoded.ok() ? Step::kPartition : Fail(std::move(decoded));
+}
+
+absl::Status TableSource::DecodeStaticRow() {
+  if (static_body_.empty()) return absl::OkStatus();
+  const absl::Status decoded =
+      DecodeRow(std::exchange(static_body_, {}), &header_.static_row.emplace());
+  return decoded.ok() ? decoded : cursor_.Corrupt(base::ToStd(decoded.message()));
 }
 
 // Rows and changes -------------------------------------------------------------------------------

@@ -24,6 +24,8 @@ class TableSource final : public data::RowCursor {
     uint64_t read_ahead_bytes_max = TableCursor::kReadAheadBytesMax;
     // The caller knows that the table has nothing of the selection.
     bool empty = false;
+    // partition() has no static row until DecodeStaticRow is called.
+    bool defers_static_rows = false;
   };
   // `selection` outlives it.
   TableSource(std::shared_ptr<const SSTable> table, const data::Selection& selection,
@@ -34,6 +36,10 @@ class TableSource final : public data::RowCursor {
   base::Task<absl::Status> Wait() override;
   bool SkipTo(std::string_view at) override;
   absl::Status MalformedRow() const override { return cursor_.Corrupt("malformed row"); }
+
+  // A deferred static row, or nothing. Both are for the time between NextPartition and the next move.
+  std::string_view static_body() const { return static_body_; }
+  absl::Status DecodeStaticRow();
 
  private:
   // kSeek: to the start of the current slice. kStep: to the next entry.
@@ -67,6 +73,8 @@ class TableSource final : public data::RowCursor {
   const data::TokenRange range_;
   TableCursor cursor_;
   const bool has_ranges_;  // the table has range tombstones
+  const bool defers_static_rows_;
+  std::string_view static_body_;
   absl::Status error_;
   bool ended_ = false;
   bool started_ = false;

@@ -81,8 +81,9 @@ Task<absl::Status> ShardedEngine::Start(data::Schema::Ptr schema) {
   THOLOS_CO_RETURN_IF_ERROR(co_await RemoveOldLogs());
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenAll(std::move(schema), options_.compactions_per_shard));
   if (layout_.sharding().striped() && options_.compactions_per_shard > 0)
-    jobs_.Start({.name = "storage.split", .at_once = true, .trigger = &split_wanted_},
-                &ShardedEngine::SplitDueTables, this);
+    jobs_.Start(
+        {.name = "storage.split", .is_bulk = true, .at_once = true, .trigger = &split_wanted_},
+        &ShardedEngine::SplitDueTables, this);
   co_return absl::OkStatus();
 }
 

@@ -34,12 +34,14 @@ bool ShardEngine::PeekRow(data::RowKey key, data::RowState* state) {
   const auto found = tables_.find(key.table);
   if (!holder || found == tables_.end()) return false;
   Table& table = *found->second;
+  if (table.SkipsFindRow()) return false;
   const Began began = table.read_times().Begin(deps_.clock);
   auto ready = table.FindRow(key.partition, key.clustering).TakeReady();
   if (!ready.has_value() || !ready->ok()) return false;
   table.read_times().End(began, deps_.clock);
   metrics_.reads.Add();
   *state = **std::move(ready);
+  table.NoteFoundRow(*state);
   if (table.NoteDeadParts(key.partition, *state)) budget_->WakeAll();
   return true;
 }

@@ -179,6 +179,26 @@ base::Task<absl::Status> ShardEngine::AddLargePartitions(data::TableId id, base:
   co_return co_await table->AddLargePartitions(deadline, sizes);
 }
 
+base::Task<absl::Status> ShardEngine::CheckWritable() {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return UpkeepStopped();
+  if (is_full() && outcomes().flush_fails) THOLOS_CO_RETURN_IF_ERROR(flush_status_);
+  co_return co_await log_->PrepareSegment();
+}
+
+base::Task<absl::Status> ShardedEngine::CheckWritable() {
+  for (size_t i = 0; i < shards_.size(); ++i)
+    THOLOS_CO_RETURN_IF_ERROR(co_await base::RunOn(LoopOf(i), shards_[i]->CheckWritable()));
+  co_return absl::OkStatus();
+}
+
+std::vector<WriteOutcomes> ShardedEngine::OutcomesOfWrites() const {
+  std::vector<WriteOutcomes> outcomes;
+  outcomes.reserve(shards_.size());
+  for (const auto& shard : shards_) outcomes.push_back(shard->outcomes());
+  return outcomes;
+}
+
 base::Task<absl::StatusOr<Upkeep::PartitionSizes>> ShardedEngine::LargePartitions(
     data::TableId table, base::Deadline deadline) {
   PartitionSizes sizes;

@@ -58,11 +58,17 @@ void ShardEngine::StartJobs() {
   if (options_.memory_shared)
     jobs_.Start({.name = "storage.memory", .period = kShareMemoryEvery}, &ShardEngine::ShareMemory,
                 this);
-  jobs_.Start({.name = "storage.compaction", .at_once = true, .trigger = &compaction_wanted_},
+  jobs_.Start({.name = "storage.compaction",
+               .is_bulk = true,
+               .at_once = true,
+               .trigger = &compaction_wanted_},
               &ShardEngine::PlanCompactions, this);
-  jobs_.Start(
-      {.name = "storage.index_check", .at_once = true, .trigger = &indexes_wanted_, .owner = owner},
-      &ShardEngine::CheckIndexes, this);
+  jobs_.Start({.name = "storage.index_check",
+               .is_bulk = true,
+               .at_once = true,
+               .trigger = &indexes_wanted_,
+               .owner = owner},
+              &ShardEngine::CheckIndexes, this);
   if (!DamagedTables().empty())
     jobs_.Start({.name = "storage.damaged_tables",
                  .period = kOpenAgainDelay,
@@ -79,6 +85,7 @@ base::Task<absl::Status> ShardEngine::FlushNext(std::optional<Idle>& idle, base:
     if (each->FollowPurgeDemand()) NoteChanged(*each);
   const TablePtr table = PickForFlush();
   if (table == nullptr) {
+    outcomes_.SetFlushFails(false);
     flush_wanted_.Reset();
     // A segment that was being closed when its last record was flushed is still there.
     if (log_is_long()) co_await DiscardLog();
@@ -90,6 +97,7 @@ base::Task<absl::Status> ShardEngine::FlushNext(std::optional<Idle>& idle, base:
   job.RunAgainIn(absl::ZeroDuration());
   const absl::Status flushed = co_await FlushTable(table);
   if (!flushed.ok()) metrics_.failed_flushes.Add();
+  outcomes_.SetFlushFails(!flushed.ok());
   co_return base::Annotated("flush of " + table->schema().QualifiedName(), flushed);
 }
 
@@ -185,7 +193,7 @@ void ShardEngine::FollowFilters() {
   const std::shared_ptr<void> turn(nullptr,
                                    [caches = caches_](void*) { caches->rebalancing = false; });
   jobs_.Start(
-      {.name = "storage.bloom_filters", .at_once = true},
+      {.name = "storage.bloom_filters", .is_bulk = true, .at_once = true},
       [this, turn](bool& again, base::Job& job) { return RebalanceFilters(again, job); }, false);
 }
 
@@ -238,6 +246,7 @@ base::Task<void> ShardEngine::CheckIndexes(base::Job& job) {
     const bool lacks = table->IndexesLackMemtables() || table->IndexesLackFiles();
     if (lacks && indexing_.insert(id).second)
       jobs_.Start({.name = "storage.index_build",
+                   .is_bulk = true,
                    .period = kIndexRetryDelay,
                    .at_once = true,
                    .until_ok = true,

@@ -277,7 +277,10 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
     THOLOS_CO_RETURN_IF_ERROR(co_await SlowDown(delay, deadline));
   }
   if (is_full() && !(share.IsLight() && HasReserveForLightWrites())) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await WaitForFlush(deadline, encoded_mutation.size()));
+    outcomes_.BeginWait();
+    absl::Status flushed = co_await WaitForFlush(deadline, encoded_mutation.size());
+    outcomes_.EndWait(flushed);
+    if (!flushed.ok()) co_return flushed;
   }
   if (!disk_->HasPlentyFor(encoded_mutation.size() + log_->pending_bytes())) {
     THOLOS_CO_RETURN_IF_ERROR(
@@ -298,7 +301,10 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   const PurgeGuard::Writing writing(guard, mutation.min_timestamp());
   const auto note = [&](LogPosition, std::string_view) { durable_.push_back(&mutation); };
   const Began began = table->write_times().Begin(deps_.clock);
+  outcomes_.BeginWait();
   absl::Status written = co_await log_->Append(encoded_mutation, note, share.IsLight());
+  outcomes_.EndWait(written);
+  if (written.ok()) outcomes_.NoteStored();
   table->write_times().End(began, deps_.clock);
   if (!written.ok() && !log_->poison().ok()) disk_->NoteLogFailure();
   co_return written;

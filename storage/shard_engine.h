@@ -36,6 +36,7 @@
 #include "storage/read/cursor_memory.h"
 #include "storage/table.h"
 #include "storage/write_moments.h"
+#include "storage/write_outcomes.h"
 #include "storage/write_pressure.h"
 
 namespace tholos::storage {
@@ -139,6 +140,8 @@ class ShardEngine final : public ReplaySink {
   base::Task<LogPosition> EndOfLog();
   base::Task<absl::Status> SyncLog();
   base::Task<absl::Status> RenewLog(bool discard);
+  WriteOutcomes outcomes() const { return outcomes_.Read(); }  // from any thread
+  base::Task<absl::Status> CheckWritable();
   base::Task<absl::Status> AddLargePartitions(data::TableId id, base::Deadline deadline,
                                               Upkeep::PartitionSizes* sizes);
   // All but the reads.
@@ -302,6 +305,7 @@ class ShardEngine final : public ReplaySink {
   std::shared_ptr<ShardEngine*> reached_;
   base::Event memory_freed_;
   absl::Status flush_status_;  // of the last attempt
+  WriteOutcomeCounter outcomes_;
   // What is older is flushed, so that the next start is a short one.
   LogPosition flush_before_;
   uint32_t compactions_running_ = 0;

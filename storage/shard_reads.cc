@@ -68,6 +68,7 @@ absl::StatusOr<Result> ShardEngine::EndRowRead(const TableRead& read,
                                                absl::StatusOr<data::RowState>&& state) {
   read.table->read_times().End(read.began, deps_.clock);
   if (!state.ok()) return NoteFailedRead(*read.table, state.status());
+  read.table->NoteFoundRow(*state);
   if (read.table->NoteDeadParts(*command.key, *state)) budget_->WakeAll();
   if constexpr (std::is_same_v<Result, data::ReadResult>) {
     return data::ReadOf(*std::move(state), command);
@@ -113,7 +114,8 @@ base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadEncoded(const data::ReadCom
   if (absl::Status status = BeginRead(command, deadline, &read); !status.ok())
     return Answer::Ready(std::move(status));
   const std::optional<std::string_view> row = read.table->RowOf(command);
-  if (!row.has_value()) return ReadRows(std::move(read), command, deadline);
+  if (!row.has_value() || read.table->SkipsFindRow())
+    return ReadRows(std::move(read), command, deadline);
   const CompactionThrottle::Reading reading(*throttle_);
   auto state = read.table->FindRow(*command.key, *row);
   if (auto ready = state.TakeReady())
@@ -130,8 +132,10 @@ base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadRows(TableRead read,
   const CompactionThrottle::Reading reading(*throttle_);
   auto partition = std::make_unique<PartitionRead>(
       *read.table, command,
-      RowsRead::Options{
-          .clock = deps_.clock, .deadline = deadline, .merge = {.faults = options_.faults}});
+      RowsRead::Options{.clock = deps_.clock,
+                        .deadline = deadline,
+                        .merge = {.faults = options_.faults},
+                        .is_one_row = read.table->RowOf(command).has_value()});
   if (!partition->read.TryFinish()) return AwaitPartition(std::move(read), std::move(partition));
   read.table->CountFilesRead(partition->read.rows().files_opened());
   return Answer::Ready(EndRead(read, partition->read.TakeResult()));

@@ -104,6 +104,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::Status> SyncLogs() override;
   base::Task<absl::Status> RenewLogs(bool discard) override;
   base::Task<absl::Status> RewriteAll(data::TableId table) override;
+  std::vector<WriteOutcomes> OutcomesOfWrites() const override;
+  base::Task<absl::Status> CheckWritable() override;
   base::Task<absl::StatusOr<PartitionSizes>> LargePartitions(data::TableId table,
                                                              base::Deadline deadline) override;
   StoredSize SizeOf(const data::TableId& table) const override;

@@ -130,6 +130,14 @@ class Table : public std::enable_shared_from_this<Table> {
   // `clustering` are not needed once FindRow has returned.
   base::Task<absl::StatusOr<data::RowState>> FindRow(const data::DecoratedKey& key,
                                                      std::string_view clustering);
+  // FindRow decodes every cell, while a merge of cursors steps over the collections that a read does not name. After FindRow has
+  // found large ones, SkipsFindRow says true for as many reads as that decoding has cost.
+  void NoteFoundRow(const data::RowState& state);
+  bool SkipsFindRow() {
+    if (reads_without_lookup_ == 0) return false;
+    --reads_without_lookup_;
+    return true;
+  }
 
   // Secondary indexes (index/table_indexes.h); table_find.cc.
   //
@@ -469,6 +477,7 @@ class Table : public std::enable_shared_from_this<Table> {
   RequestTimes read_times_, write_times_;
   // Only reads of a row or of one partition are counted.
   mutable SizeHistogram sstables_per_read_;
+  size_t reads_without_lookup_ = 0;
   uint64_t flushes_ = 0;
   // Read on background loops.
   std::atomic<bool> cancel_compactions_ = false;

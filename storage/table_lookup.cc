@@ -67,6 +67,16 @@ std::optional<std::string_view> Table::RowOf(const data::ReadCommand& command) c
   return is_row ? std::optional<std::string_view>(slice.lower) : std::nullopt;
 }
 
+void Table::NoteFoundRow(const data::RowState& state) {
+  constexpr size_t kManyElements = 64;
+  // A merge of cursors costs about as much more than a lookup as decoding these many cells.
+  constexpr size_t kCellsOfMerge = 16;
+  const size_t cells = (state.row.has_value() ? state.row->cells.size() : 0) +
+                       (state.static_row.has_value() ? state.static_row->cells.size() : 0);
+  if (cells >= schema_->columns.size() + kManyElements && cached_rows_ == nullptr)
+    reads_without_lookup_ = cells / kCellsOfMerge;
+}
+
 Task<Answer> Table::FindRow(const data::DecoratedKey& key, std::string_view clustering) {
   Task<Answer> task = FindStoredRow(key, clustering);
   if (dropped_cells().empty()) return task;

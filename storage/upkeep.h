@@ -20,6 +20,7 @@
 #include "data/read.h"
 #include "sstable/compaction/token_interval.h"
 #include "storage/engine.h"
+#include "storage/write_outcomes.h"
 
 namespace tholos::storage {
 
@@ -88,6 +89,11 @@ class Upkeep {
     return base::Task<absl::StatusOr<PartitionSizes>>::Ready(
         absl::UnimplementedError("no partition sizes"));
   }
+
+  // Of each shard. From any thread.
+  virtual std::vector<WriteOutcomes> OutcomesOfWrites() const = 0;
+  // OK: each shard can begin another commit log segment, and none has full memtables that it fails to flush.
+  virtual base::Task<absl::Status> CheckWritable() = 0;
 
   struct StoredSize {
     uint64_t bytes = 0;      // of SSTables and memtables

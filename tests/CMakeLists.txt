@@ -122,13 +122,14 @@ tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios
 tholos_test(roles_sim_test SOURCES sim/scenarios/roles_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
+tholos_test(read_limits_sim_test SOURCES sim/scenarios/read_limits_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_cluster_sim)
 
 tholos_test(watch_sim_test SOURCES sim/scenarios/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
 tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_faults_test.cc
   sim/scenarios/view_moves_test.cc sim/scenarios/view_upkeep_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
 tholos_test(transaction_sim_test SOURCES sim/scenarios/added_id_test.cc sim/scenarios/resend_test.cc sim/checkers/serial_checker_test.cc sim/scenarios/transaction_recovery_test.cc sim/scenarios/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc sim/scenarios/workloads_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
-tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_cluster_sim)
+tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_year_sim)
 tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/dropped_snapshots_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/jobs_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
 
 tholos_test(defaults_sim_test SOURCES sim/scenarios/backup_cut_test.cc sim/scenarios/first_transaction_test.cc

@@ -113,7 +113,9 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
   }
   const ReadFrom from =
       std::exchange(cursor_.logs[reply.node], {ReadFrom::Kind::kPosition, response.next});
+  // After a crash, a log's lost end is read again from the start of the next run (ChangeLog::Resolve).
   THOLOS_COSTLY_CHECK(from.kind != ReadFrom::Kind::kPosition || response.skipped ||
+                      from.position.run != response.next.run ||
                       from.position.offset <= response.next.offset)
       << "a cursor goes back in a log without a gap";
   const bool late = started_ && from.kind == ReadFrom::Kind::kEnd;

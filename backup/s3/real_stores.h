@@ -4,11 +4,10 @@
 #include <memory>
 
 #include "backup/store.h"
-#include "base/file_system.h"
 #include "base/random.h"
 
 namespace tholos::backup {
 
-std::unique_ptr<Stores> MakeRealStores(base::FileSystem& fs, base::Random& random);
+std::unique_ptr<Stores> MakeRealStores(base::Random& random);
 
 }  // namespace tholos::backup

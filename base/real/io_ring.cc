@@ -55,6 +55,8 @@ void CheckEntered(const char* call, int result) {
 std::unique_ptr<IoRing> IoRing::Open(int wake_fd) {
   auto ring = std::make_unique<Ring>();
   if (!ring->Open(kEntries, kPreferredFlags) && !ring->Open(kEntries, 0)) return nullptr;
+  // Multishot polls have no flag of their own. They came with this one, in Linux 5.13.
+  if ((ring->ring.features & IORING_FEAT_RSRC_TAGS) == 0) return nullptr;
   return std::unique_ptr<IoRing>(new IoRing(std::move(ring), wake_fd));
 }
 

@@ -61,7 +61,7 @@ class IoRing {
  public:
   static constexpr size_t kInFlightMax = 512;
 
-  // Null where the kernel refuses io_uring (containers, old kernels). On the thread that will use
+  // Null where the kernel refuses io_uring, or lacks multishot polls. On the thread that will use
   // it. `wake_fd` is an eventfd that ends Wait().
   static std::unique_ptr<IoRing> Open(int wake_fd);
   ~IoRing();

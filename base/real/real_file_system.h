@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/file_system.h"
@@ -18,6 +19,7 @@ namespace tholos::base {
 class RealFileSystem final : public FileSystem {
  public:
   explicit RealFileSystem(RealExecutor& executor) : pool_(executor.shared_blocking()) {}
+  explicit RealFileSystem(std::shared_ptr<BlockingPool> pool) : pool_(std::move(pool)) {}
 
   Task<absl::StatusOr<std::unique_ptr<File>>> Open(std::string path, OpenMode mode) override;
   Task<absl::Status> Rename(std::string from, std::string to) override;

@@ -137,6 +137,9 @@ absl::StatusOr<std::string> SimFileSystem::Peek(const std::string& path) const {
 Task<absl::StatusOr<std::unique_ptr<File>>> SimFileSystem::Open(std::string path, OpenMode mode) {
   using Result = absl::StatusOr<std::unique_ptr<File>>;
   return PerformOrFail<Result>(DiskOp::kOpen, path, [this, path, mode]() -> Result {
+    if (faults_.lacks_inodes && (mode == OpenMode::kCreate || mode == OpenMode::kOpenOrCreate) &&
+        !image_.Open(path, OpenMode::kRead).ok())
+      return absl::ResourceExhaustedError("open " + path + ": No space left on device");
     absl::StatusOr<DiskNodePtr> node = image_.Open(path, mode);
     if (!node.ok()) return node.status();
     return std::make_unique<SimFile>(*this, *std::move(node), path, mode != OpenMode::kRead);

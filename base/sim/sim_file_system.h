@@ -68,6 +68,7 @@ struct DiskFaults {
   double read_errors = 0;
   double write_errors = 0;
   double sync_errors = 0;
+  bool lacks_inodes = false;  // No file can be created, although the disk has space.
   // The share of operations of any kind that take `stall` longer.
   double stalls = 0;
   absl::Duration stall = absl::Seconds(1);

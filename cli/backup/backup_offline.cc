@@ -40,8 +40,7 @@ auto WithStore(const OfflineLocation& at, Work work, bool authenticates = false,
   const base::RealClock clock;
   base::RealRandom random;
   const auto executor = base::RealExecutor::Start({.shards = 1, .background = 1}, clock);
-  base::RealFileSystem files(*executor);
-  const auto stores = backup::MakeRealStores(files, random);
+  const auto stores = backup::MakeRealStores(random);
   const std::atomic<bool> never = false;
   backup::EncryptedStores encrypted(*stores, random, *keyring);
   const auto store = backup::OpenPatiently(

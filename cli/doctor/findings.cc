@@ -92,8 +92,8 @@ std::vector<Finding> RequestFindings(Connection& connection, const GlobalOptions
   for (const std::string& warning : view->warnings)
     findings.push_back({"warning", "not_checked", connection.target(), warning, advice});
   std::ranges::stable_sort(findings, {}, [](const Finding& f) {
-    return std::tuple(-CodeOfSeverity(f), f.check != "node_isolated", f.check != "failing_requests",
-                      f.check, f.subject);
+    return std::tuple(-CodeOfSeverity(f), f.check != "failing_requests", f.check != "node_down",
+                      f.check != "node_isolated", f.check, f.subject);
   });
   return findings;
 }

@@ -42,7 +42,8 @@ void ListRunning(const GlobalOptions& global, const RunningArguments& arguments)
         {"age_ms", age},
         {"cpu_ms", cpu},
         {"cancellable", row["cancellable"].boolean() ? "true" : "false"}};
-    for (const char* name : {"id", "role", "client", "node", "query"})
+    for (const char* name :
+         {"id", "role", "client", "node", "keyspace_name", "table_name", "query"})
       members.emplace_back(name, JsonText(row[name].text()));
     objects.push_back(JsonObject(members));
   }

@@ -124,6 +124,8 @@ absl::Status NewRows::LookUp(const std::vector<LoadRow*>& rows) {
     v1::SessionCall call;
     v1::ExecuteRequest* request = call.mutable_execute();
     request->set_prepared_id(prepared.id());
+    request->set_prepared_text(prepare.query());
+    request->set_parameters_id(prepared.parameters_id());
     request->set_result_id(prepared.result_id());
     request->set_row_format(v1::ROW_FORMAT_RAW);
     request->set_consistency(level);

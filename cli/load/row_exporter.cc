@@ -146,10 +146,9 @@ class Exporter {
       selected.push_back(absl::StrCat("ttl(", QuoteName(column.name()), ")"));
     }
     const std::string token = absl::StrCat("token(", absl::StrJoin(key, ", "), ")");
-    THOLOS_ASSIGN_OR_RETURN(
-        prepared_,
-        PrepareText(absl::StrCat("SELECT ", absl::StrJoin(selected, ", "), " FROM ",
-                                 QualifiedTable(), " WHERE ", token, " > ? AND ", token, " <= ?")));
+    query_ = absl::StrCat("SELECT ", absl::StrJoin(selected, ", "), " FROM ", QualifiedTable(),
+                          " WHERE ", token, " > ? AND ", token, " <= ?");
+    THOLOS_ASSIGN_OR_RETURN(prepared_, PrepareText(query_));
     for (const auto& column : prepared_.result_columns()) {
       THOLOS_ASSIGN_OR_RETURN(data::DataType type, client::ColumnType(column));
       types_.push_back(std::move(type));
@@ -200,6 +199,7 @@ class Exporter {
     pb::SessionCall call;
     pb::ExecuteRequest* request = call.mutable_execute();
     request->set_prepared_id(prepared_.id());
+    request->set_prepared_text(query_);
     request->set_consistency(ToProtoConsistency(options_.consistency));
     request->add_values()->set_bigint(reading->first);
     request->add_values()->set_bigint(reading->last);
@@ -308,6 +308,7 @@ class Exporter {
   Connection& connection_;
   std::ostream* out_;  // behind the mutex while ranges are read
   const ExportOptions& options_;
+  std::string query_;
   pb::PrepareResponse prepared_;
   std::vector<data::DataType> types_;  // of the values, and then of their TTLs
   size_t value_count_ = 0;

@@ -90,6 +90,8 @@ void RowSender::Send(LoadRow row) {
   v1::ExecuteRequest* request = call.mutable_execute();
   row.only_statics ? request->set_query(statement_.statics_query)
                    : request->set_prepared_id(statement_.prepared_id);
+  // The node may have restarted, or a proxy may lead to another one.
+  if (!row.only_statics && row.attempts > 0) request->set_prepared_text(statement_.query);
   request->set_consistency(consistency_);
   if (!row.request_id.empty()) request->set_request_id(row.request_id);
   AddValuesOfRaw(row.values, request);
@@ -147,8 +149,6 @@ std::vector<LoadRow*> RowSender::WriteBatches(const BatchPlan& plan) {
   if (std::ranges::count(outcomes, absl::StatusCode::kOutOfRange) > 0) {
     bounds_.bytes_max = std::max(bounds_.bytes_max / 2, kBytesOfLoadBatchMin);
   }
-  // A session does not reconnect, so those that may have broken are opened anew.
-  while (saw_transient_error_ && sessions_.size() > 1) sessions_.pop_back();
   std::ranges::sort(singles);
   return singles;
 }
@@ -181,7 +181,6 @@ void RowSender::HandleError(LoadRow row, const v1::Error& error) {
   const auto code = static_cast<absl::StatusCode>(error.code());
   const bool unprepared = code == absl::StatusCode::kNotFound;
   const bool transient = IsRetriable(error.code()) || unprepared;
-  if (unprepared || code == absl::StatusCode::kUnavailable) may_have_restarted_ = true;
   if (transient) saw_transient_error_ = true;
   if (transient && row.attempts < options_.attempts_max) {
     const absl::MutexLock lock(&mutex_);
@@ -207,20 +206,6 @@ void RowSender::HandleError(LoadRow row, const v1::Error& error) {
   settled_.Add(row.number);
 }
 
-// A node that has restarted does not know the statement. If this fails, so do the retries, which report it.
-void RowSender::Reconnect() {
-  sessions_.clear();
-  Connection connection(global_);
-  grpc::ClientContext context;
-  connection.SetDeadline(&context);
-  v1::PrepareRequest request;
-  request.set_query(statement_.query);
-  v1::PrepareResponse response;
-  if (connection.cql().Prepare(&context, request, &response).ok())
-    statement_.prepared_id = response.id();
-  sessions_.emplace_back(global_, target_);
-}
-
 void RowSender::Settle() {
   for (int round = 0;; ++round) {
     sessions_.front().WaitBelow(1);
@@ -232,7 +217,6 @@ void RowSender::Settle() {
     // An interrupted load leaves them for the next one.
     if (retries.empty() || options_.interrupted()) return;
     absl::SleepFor(base::Backoff(absl::Milliseconds(100), absl::Milliseconds(6400), round + 1));
-    if (may_have_restarted_.exchange(false)) Reconnect();
     for (LoadRow& row : retries) Send(std::move(row));
   }
 }

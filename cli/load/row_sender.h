@@ -59,7 +59,6 @@ class RowSender {
   std::vector<LoadRow*> WriteBatches(const BatchPlan& plan);
   void HandleError(LoadRow row, const tholos::v1::Error& error);
   size_t RetriesWaiting() const;
-  void Reconnect();
   // An interrupted load sends what it has read, unless that means waiting for a node in trouble.
   bool GivesUp() const {
     return (saw_transient_error_ && options_.interrupted()) || !failure().ok();
@@ -78,7 +77,6 @@ class RowSender {
   std::atomic<size_t> bytes_in_flight_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<bool> saw_transient_error_ = false;  // since the last window was settled
-  std::atomic<bool> may_have_restarted_ = false;
   mutable absl::Mutex mutex_;
   std::vector<LoadRow> retries_ ABSL_GUARDED_BY(mutex_);
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);

@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "cli/connection.h"
 #include "cli/json_output.h"
+#include "cli/ring/stop_options.h"
 #include "cli/ring/stop_text.h"
 #include "cli/table.h"
 
@@ -15,43 +16,66 @@ namespace tholos::cli {
 namespace {
 
 struct CanStopOptions {
-  std::vector<std::string> nodes;
-  std::string rack;
-  std::string datacenter;
-  std::vector<std::string> levels;
-  std::vector<std::string> ignored;
+  StopOptions stop;
   bool wait = false;
   double timeout_seconds = 600;
+  bool reserve = false;
+  uint32_t lease_seconds = 600;
+  bool release = false;
 };
 
+// Only a yes leads to the call that reserves, because each of those is in the audit log.
+grpc::Status AskCanStop(Connection& connection, const CanStopOptions& options,
+                        v1::StopCheck* check) {
+  v1::ReserveStopRequest request;
+  *request.mutable_check() = options.stop.Request();
+  request.set_seconds(options.lease_seconds);
+  grpc::ClientContext asking;
+  connection.SetDeadline(&asking);
+  asking.set_wait_for_ready(options.wait);
+  grpc::Status status = connection.admin().GetStopCheck(&asking, request.check(), check);
+  if (status.ok() && options.reserve && check->can_stop() && check->reserved().empty()) {
+    grpc::ClientContext reserving;
+    connection.SetDeadline(&reserving);
+    status = connection.admin().ReserveStop(&reserving, request, check);
+  }
+  return status;
+}
+
+void ReleaseStop(const GlobalOptions& global) {
+  Connection connection(global);
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  v1::ReleaseStopResponse response;
+  const grpc::Status status = connection.admin().ReleaseStop(&context, {}, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  std::cout << "No stop is reserved any more.\n";
+}
+
 void CanStop(const GlobalOptions& global, const CanStopOptions& options) {
-  v1::GetStopCheckRequest request;
-  request.mutable_nodes()->Assign(options.nodes.begin(), options.nodes.end());
-  request.set_rack(options.rack);
-  request.set_datacenter(options.datacenter);
-  request.mutable_levels()->Assign(options.levels.begin(), options.levels.end());
-  request.mutable_ignored_keyspaces()->Assign(options.ignored.begin(), options.ignored.end());
   Connection connection(global);
   const absl::Time give_up = absl::Now() + absl::Seconds(options.timeout_seconds);
   std::string shown;
   while (true) {
-    grpc::ClientContext context;
-    connection.SetDeadline(&context);
-    context.set_wait_for_ready(options.wait);
     v1::StopCheck check;
-    const grpc::Status status = connection.admin().GetStopCheck(&context, request, &check);
-    const bool may_change = status.ok() ? !check.can_stop()
+    const grpc::Status status = AskCanStop(connection, options, &check);
+    const bool is_yes = options.reserve ? check.granted() : check.can_stop();
+    const bool may_change = status.ok() ? !is_yes
                                         : status.error_code() == grpc::UNAVAILABLE ||
                                               status.error_code() == grpc::DEADLINE_EXCEEDED;
+    std::string text = status.ok() ? StopCheckText(check) : connection.Explain(status) + "\n";
+    if (status.ok() && check.can_stop() && !is_yes) text = ReservationText(check);
     if (!options.wait || !may_change || absl::Now() >= give_up) {
       if (!status.ok()) Fail(connection.Explain(status));
       ReportJson("check", check);
-      std::cout << StopCheckText(check) << std::flush;
-      if (check.can_stop()) return;
+      std::cout << text << std::flush;
+      if (check.granted())
+        std::cout << "The stop is reserved until the nodes are back, for at most "
+                  << options.lease_seconds << " s.\n";
+      if (is_yes) return;
       ReportJson("error", JsonText("the stop is not safe: see check"));
       throw CLI::RuntimeError(1);
     }
-    const std::string text = status.ok() ? StopCheckText(check) : connection.Explain(status) + "\n";
     if (std::exchange(shown, text) != text) std::cerr << "Waiting: " << text;
     absl::SleepFor(absl::Seconds(1));
   }
@@ -107,26 +131,25 @@ void AddCanStop(CLI::App& app, GlobalOptions& global) {
   auto options = std::make_shared<CanStopOptions>();
   CLI::App* command = app.add_subcommand(
       "can-stop", "Says whether nodes can stop now without failing requests; exits with 1 if not");
-  command->add_option("nodes", options->nodes,
-                      "Addresses or host ids; default: the node of --host");
-  command->add_option("--rack", options->rack, "All nodes of this rack");
-  command->add_option("--datacenter", options->datacenter,
-                      "The rack's datacenter, or without --rack all of its nodes");
-  command
-      ->add_option(
-          "--level", options->levels,
-          "Consistency levels that must keep working; default: ONE,QUORUM,LOCAL_ONE,LOCAL_QUORUM")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  command->add_option("--ignore", options->ignored, "Keyspaces that may become unavailable")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  options->stop.AddTo(*command);
   command->add_flag("--wait", options->wait, "Waits until the answer is yes");
   command->add_option("--timeout", options->timeout_seconds, "Seconds to wait")
       ->check(CLI::Range(0.001, 1e7))
       ->needs("--wait")
       ->capture_default_str();
-  command->callback([&global, options] { CanStop(global, *options); });
+  command->add_flag(
+      "--reserve", options->reserve,
+      "Takes the lease for this stop, so that no other is reserved until the nodes are back");
+  command->add_option("--for", options->lease_seconds, "Seconds after which that lease ends anyway")
+      ->check(CLI::Range(1.0, StopOptions::kLeaseSecondsMax))
+      ->needs("--reserve")
+      ->capture_default_str();
+  command
+      ->add_flag("--release", options->release,
+                 "Only ends the lease of a stop that will not happen")
+      ->excludes("--reserve", "--wait", "nodes", "--rack", "--datacenter");
+  command->callback(
+      [&global, options] { options->release ? ReleaseStop(global) : CanStop(global, *options); });
 }
 
 void AddUpgrade(CLI::App& app, GlobalOptions& global) {

@@ -106,6 +106,8 @@ void PrintStatus(const pb::GetStatusResponse& status) {
     if (node.up() && node.readiness() == pb::NodeStatus::NOT_READY)
       std::cout << "Node " << node.client_address() << " is not ready: " << node.not_ready_because()
                 << ".\n";
+    if (node.stop_reserved())
+      std::cout << "Node " << node.client_address() << ": its stop is reserved.\n";
     if (node.up() && node.has_disk()) PrintDiskNote(node);
     if (!node.up() || !node.restoring()) continue;
     std::cout << "Node " << node.client_address()

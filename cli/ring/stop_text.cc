@@ -31,12 +31,19 @@ std::string StopCheckText(const v1::StopCheck& check) {
                       : ", so neither the schema nor the ring could change.\n");
   for (const auto& node : check.unavailable())
     absl::StrAppend(&text, "Node ", node.address(), " does not count: ", node.reason(), ".\n");
-  if (!levels.empty() && check.unavailable().empty())
+  if (!levels.empty() && check.unavailable().empty() && check.cannot_start().empty())
     text +=
         "All other nodes are ready, so waiting will not help. Stop fewer nodes at a time, or "
         "accept the "
-        "outage with `can-stop --ignore KEYSPACE`.\n";
+        "outage with `--ignore KEYSPACE`.\n";
   return text;
+}
+
+std::string ReservationText(const v1::StopCheck& check) {
+  if (check.reserved().empty()) return "Another stop was reserved first.\n";
+  return absl::StrCat(
+      "The stop of ", absl::StrJoin(check.reserved(), ", "),
+      " is reserved, and comes first. If it will not happen, run `tholos can-stop --release`.\n");
 }
 
 }  // namespace tholos::cli

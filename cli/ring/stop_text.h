@@ -9,5 +9,7 @@ namespace tholos::cli {
 
 // Whole lines.
 std::string StopCheckText(const v1::StopCheck& check);
+// Why nodes that could stop do not get the lease.
+std::string ReservationText(const v1::StopCheck& check);
 
 }  // namespace tholos::cli

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/raft/replicated_log.h"
+#include "rpc/verbs/log_relay.h"
 
 namespace tholos::cluster::raft {
 namespace {
@@ -52,21 +53,36 @@ absl::Status ReplicatedLog::CheckMajority() const {
 }
 
 std::optional<ReplicatedLog::Leader> ReplicatedLog::WhomToAsk() {
-  const auto at = [&](const NodeId& id) -> std::optional<Leader> {
+  const auto at = [&](const NodeId& id, bool relays) -> std::optional<Leader> {
     const std::optional<base::Endpoint> address = AddressOf(id);
     if (!address.has_value()) return std::nullopt;
-    return Leader{id, *address};
+    return Leader{id, *address, relays};
   };
   if (raft_.is_leader()) return Leader{options_.self, deps_.transport.self()};
-  if (const std::optional<NodeId> known = leader(); known.has_value()) return at(*known);
-  if (raft_.IsVoter(options_.self)) return std::nullopt;  // it will hear
+  const std::optional<NodeId> known = leader();
+  if (known.has_value() && deps_.is_alive(*known)) return at(*known, false);
   const std::vector<NodeId>& voters = raft_.log().voters();
+  const auto is_down = [&](const NodeId& id) { return id != options_.self && !deps_.is_alive(id); };
+  const bool is_voter = raft_.IsVoter(options_.self);
+  const bool needs_relay = known.has_value() || (is_voter && std::ranges::any_of(voters, is_down));
+  if (is_voter && !needs_relay) return std::nullopt;  // it will hear
   for (size_t i = 0; i < voters.size(); ++i) {
     const NodeId& id = voters[asked_++ % voters.size()];
-    if (!deps_.is_alive(id)) continue;
-    if (const std::optional<Leader> voter = at(id); voter.has_value()) return voter;
+    // A voter hears from its leader before gossip does.
+    if (is_voter && id == known) return at(id, false);
+    if (id == options_.self || is_down(id)) continue;
+    if (const std::optional<Leader> voter = at(id, needs_relay); voter.has_value()) return voter;
   }
-  return std::nullopt;
+  return known.has_value() ? at(*known, false) : std::nullopt;
+}
+
+base::Task<ProposalAnswer> ReplicatedLog::Relay(rpc::Verb verb, ProposalRequest request,
+                                                base::Deadline deadline) {
+  const NodeId id = leader().value_or(NodeId());
+  const auto address = id.IsNil() || !deps_.is_alive(id) ? std::nullopt : AddressOf(id);
+  if (!address.has_value()) co_return ProposalAnswer{.outcome = Outcome::kNotLeader, .leader = id};
+  co_return (co_await Ask(verb, {id, *address}, std::move(request), deadline))
+      .value_or(ProposalAnswer{.outcome = Outcome::kUnknown});
 }
 
 void ReplicatedLog::NoteLeader(const NodeId& asked, const NodeId& said) {
@@ -115,11 +131,12 @@ base::Task<absl::StatusOr<uint64_t>> ReplicatedLog::Propose(std::string entry,
       answer = co_await Append(std::move(request), patience);
     } else {
       THOLOS_CO_ASSIGN_OR_RETURN(
-          answer, co_await Ask(rpc::Verb::kLogPropose, leader, std::move(request), patience));
+          answer, co_await Ask(leader.relays ? rpc::kLogRelayProposeVerb : rpc::Verb::kLogPropose,
+                               leader, std::move(request), patience));
     }
     switch (answer.outcome) {
       case Outcome::kDone:
-        known_leader_ = leader.id;
+        if (!leader.relays) known_leader_ = leader.id;
         THOLOS_CO_RETURN_IF_ERROR(co_await ApplyUpTo(answer.index, leader, deadline));
         co_return answer.index;
       case Outcome::kUnknown:
@@ -130,7 +147,8 @@ base::Task<absl::StatusOr<uint64_t>> ReplicatedLog::Propose(std::string entry,
       case Outcome::kNotLeader:
         NoteLeader(leader.id, answer.leader);
         // There is no hurry to ask the same one again.
-        if (this->leader().value_or(leader.id) == leader.id) co_await WaitForNews(deadline);
+        if (leader.relays || this->leader().value_or(leader.id) == leader.id)
+          co_await WaitForNews(deadline);
         break;
       case Outcome::kLost:
         break;
@@ -147,15 +165,17 @@ base::Task<absl::Status> ReplicatedLog::ReadBarrier(base::Deadline deadline) {
       answer = co_await ReadIndex(patience);
     } else {
       THOLOS_CO_ASSIGN_OR_RETURN(
-          answer, co_await Ask(rpc::Verb::kLogRead, leader, {.log = id()}, patience));
+          answer, co_await Ask(leader.relays ? rpc::kLogRelayReadVerb : rpc::Verb::kLogRead, leader,
+                               {.log = id()}, patience));
     }
     if (answer.outcome == Outcome::kDone) {
-      known_leader_ = leader.id;
+      if (!leader.relays) known_leader_ = leader.id;
       co_return co_await ApplyUpTo(answer.index, leader, deadline);
     }
     if (Now() >= deadline) co_return Uncertain("nothing was read");
     NoteLeader(leader.id, answer.leader);
-    if (this->leader().value_or(leader.id) == leader.id) co_await WaitForNews(deadline);
+    if (leader.relays || this->leader().value_or(leader.id) == leader.id)
+      co_await WaitForNews(deadline);
   }
 }
 
@@ -174,7 +194,8 @@ base::Task<absl::Status> ReplicatedLog::ApplyUpTo(uint64_t index, Leader leader,
   co_return Uncertain(base::StrCat("entry ", index, " is committed, and not applied here yet"));
 }
 
-base::Task<ProposalAnswer> ReplicatedLog::Append(ProposalRequest request, base::Deadline deadline) {
+base::Task<ProposalAnswer> ReplicatedLog::Append(ProposalRequest request, base::Deadline deadline,
+                                                 bool relays) {
   const auto [it, first] = proposals_.try_emplace(request.id, nullptr);
   if (!first) {
     const WaitingPtr same = it->second;
@@ -191,6 +212,8 @@ base::Task<ProposalAnswer> ReplicatedLog::Append(ProposalRequest request, base::
     waiting->settled.Set();
     return answer;
   };
+  if (relays && !raft_.is_leader())
+    co_return end(co_await Relay(rpc::Verb::kLogPropose, std::move(request), deadline));
   const uint64_t life = life_;
   for (;;) {
     Tick();
@@ -247,7 +270,8 @@ base::Task<absl::StatusOr<std::string>> ReplicatedLog::OnPropose(rpc::Incoming i
   }
   THOLOS_CO_RETURN_IF_ERROR(CheckLog(request->log, incoming.from));
   if (request->entry.empty()) co_return absl::InvalidArgumentError("an empty entry");
-  co_return Encode(co_await Append(*std::move(request), incoming.deadline));
+  co_return Encode(co_await Append(*std::move(request), incoming.deadline,
+                                   incoming.verb == rpc::kLogRelayProposeVerb));
 }
 
 base::Task<ProposalAnswer> ReplicatedLog::ReadIndex(base::Deadline deadline) {
@@ -273,6 +297,8 @@ base::Task<absl::StatusOr<std::string>> ReplicatedLog::OnRead(rpc::Incoming inco
     co_return request.status();
   }
   THOLOS_CO_RETURN_IF_ERROR(CheckLog(request->log, incoming.from));
+  if (incoming.verb == rpc::kLogRelayReadVerb && !raft_.is_leader())
+    co_return Encode(co_await Relay(rpc::Verb::kLogRead, *request, incoming.deadline));
   co_return Encode(co_await ReadIndex(incoming.deadline));
 }
 

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "rpc/verbs/log_relay.h"
 
 namespace tholos::cluster::raft {
 namespace {
@@ -87,6 +88,8 @@ void ReplicatedLog::RegisterHandlers() {
   handle(rpc::Verb::kLogMessage, &ReplicatedLog::OnMessage);
   handle(rpc::Verb::kLogPropose, &ReplicatedLog::OnPropose);
   handle(rpc::Verb::kLogRead, &ReplicatedLog::OnRead);
+  handle(rpc::kLogRelayProposeVerb, &ReplicatedLog::OnPropose);
+  handle(rpc::kLogRelayReadVerb, &ReplicatedLog::OnRead);
   handle(rpc::Verb::kLogFetch, &ReplicatedLog::OnFetch);
   handle(rpc::Verb::kLogFollow, &ReplicatedLog::OnFollow);
 }

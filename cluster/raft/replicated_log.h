@@ -119,7 +119,7 @@ class ReplicatedLog {
   // promises of the log that it leaves.
   base::Task<absl::Status> Forget();
 
-  // Through the leader, wherever it is. Returns the entry's index when it is committed and applied
+  // Through the leader, wherever it is, and through another voter if this node does not reach it. Returns the entry's index when it is committed and applied
   // here. Errors:
   //   kUnavailable       nothing was appended. At once, if a majority of the voters is not alive; at
   //                      the deadline, if there was no leader.
@@ -174,6 +174,7 @@ class ReplicatedLog {
   struct Leader {
     NodeId id;
     base::Endpoint address;
+    bool relays = false;  // It is another voter, because this node may not reach the leader.
   };
 
   ReplicatedLog(LogOptions options, LogDeps deps, StateMachine& machine, LogStore::Opened opened);
@@ -208,7 +209,10 @@ class ReplicatedLog {
   std::optional<Leader> WhomToAsk();
   void NoteLeader(const NodeId& asked, const NodeId& said);
   base::Task<absl::StatusOr<Leader>> FindLeader(base::Deadline deadline);
-  base::Task<ProposalAnswer> Append(ProposalRequest request, base::Deadline deadline);
+  base::Task<ProposalAnswer> Append(ProposalRequest request, base::Deadline deadline,
+                                    bool relays = false);
+  base::Task<ProposalAnswer> Relay(rpc::Verb verb, ProposalRequest request,
+                                   base::Deadline deadline);
   base::Task<ProposalAnswer> Settle(WaitingPtr waiting, base::Deadline deadline);
   void SettleProposals();
   void EndProposals(Outcome outcome);

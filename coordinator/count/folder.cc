@@ -89,6 +89,7 @@ void CounterFolder::Request(const data::TableId& table, const data::DecoratedKey
   }
   if (std::exchange(running_, true)) return;
   jobs_.Start({.name = "counters.folding",
+               .is_bulk = true,
                .period = kRetryPause,
                .at_once = true,
                .owner = base::WorkOwner::Maintenance()},

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/time/time.h"
@@ -11,8 +12,10 @@ namespace tholos::coordinator {
 
 struct HintOptions {
   std::string directory;
-  // Hints on disk for one node. Beyond it new ones are dropped.
+  // Hints on disk for one node. Beyond it, and beyond a quarter of `disk_room`, new ones are dropped.
   uint64_t target_bytes_max = 512 << 20;
+  // The bytes that new data may still take on this node's disk. It is called on any shard, and may be null.
+  std::function<uint64_t()> disk_room = nullptr;
   // Hints on their way to disk, for all nodes. Beyond it new ones are dropped.
   uint64_t pending_bytes_max = 32 << 20;
   // Older hints are dropped: a node that was away longer needs repair.

@@ -41,6 +41,7 @@ void HintReplayer::VisitAll() {
   for (const ring::NodeId& target : deps_.store.Targets()) {
     if (!visited_.insert(target).second) continue;
     jobs_.Start({.name = "hints.delivery",
+                 .is_bulk = true,
                  .period = deps_.store.options().delivery_time_max,
                  .at_once = true,
                  .until_ok = true,

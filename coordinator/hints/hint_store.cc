@@ -147,6 +147,8 @@ absl::Status HintStore::TakeRoom(Shard& shard, HintLog& log, size_t bytes) {
       datacenter = "datacenter " + state->Find(nodes[0])->datacenter;
     }
   }
+  if (options_.disk_room != nullptr && log.totals().bytes + bytes > bytes_max)
+    bytes_max = std::max(bytes_max, options_.disk_room() / 4);
   const bool target_full = log.totals().bytes + bytes > bytes_max;
   if (!target_full) {
     if (totals_.pending_bytes.fetch_add(bytes) + bytes <= options_.pending_bytes_max)

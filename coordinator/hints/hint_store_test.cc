@@ -336,6 +336,16 @@ TEST_F(HintStoreTest, BoundsAreKept) {
   Stop();
 }
 
+TEST_F(HintStoreTest, ALargeDiskRaisesTheBound) {
+  options_.target_bytes_max = 1000;
+  options_.disk_room = [] { return 4 * 3000; };
+  Open();
+  int kept = 0;
+  while (AddNow(1, std::string(80, 'x')).ok()) ASSERT_LT(++kept, 100);
+  EXPECT_NEAR(kept, 28, 2);
+  Stop();
+}
+
 TEST_F(HintStoreTest, PendingBytesAreBounded) {
   options_.pending_bytes_max = 1000;
   Open();

@@ -208,7 +208,7 @@ Task<absl::StatusOr<PlaceFinder::Batch>> PlaceFinder::Next(const ring::ClusterSt
   const size_t count = batch.places.size();
   const uint64_t bytes = BytesOf(batch.places);
   Sieve(&batch.places);
-  AdaptLimit(count, bytes, batch.places.size());
+  AdaptLimit(count, bytes, batch.places.size(), rows_wanted);
   co_return batch;
 }
 
@@ -243,9 +243,13 @@ Task<PlaceFinder::Found> PlaceFinder::Compare(const ring::ClusterState& state,
 Task<void> PlaceFinder::AskOthers(const ring::ClusterState& state, const ring::RangeReplicas& piece,
                                   data::IndexQuery query, const data::IndexMatches& leading) {
   if (leading.more) query.range.end = leading.places.back().key.token;
-  query.limit = static_cast<uint32_t>(
-      std::min<size_t>(kSievedAtOnceMax, kPlacesForARow * leading.places.size()));
+  // The range ends only with a token, and a long partition may have many more postings behind the last leading one.
+  const size_t most = std::min<size_t>(kSievedAtOnceMax, kPlacesForARow * leading.places.size());
   for (Other& other : others_) {
+    const auto expected =
+        static_cast<size_t>(1.5 * other.density * static_cast<double>(leading.places.size()));
+    query.limit = static_cast<uint32_t>(
+        leading.more && expected > 0 ? std::min(most, expected + kFewPlaces) : most);
     query.index = other.condition->index;
     query.terms = other.condition->terms;
     Found found = co_await Ask(state, piece, query);
@@ -269,10 +273,19 @@ void PlaceFinder::EndWithOthers(data::IndexMatches* leading) const {
 }
 
 void PlaceFinder::Sieve(std::vector<data::Position>* places) {
+  const size_t leading = places->size();
   for (Other& other : others_) {
     if (!other.found.has_value()) continue;
     const data::IndexMatches found = *std::exchange(other.found, std::nullopt);
     const size_t before = places->size();
+    if (before > 0) {
+      const auto beside =
+          std::ranges::partition_point(found.places, [&](const data::Position& each) {
+            return !data::IsBehind(each, places->back(), found.reversed);
+          });
+      other.density =
+          static_cast<double>(beside - found.places.begin()) / static_cast<double>(leading);
+    }
     const size_t dropped = data::KeepCommon(found, places);
     Note(base::StrCat("index ", other.condition->index, " leaves ", places->size(), " of ", before,
                       " postings"));
@@ -281,15 +294,18 @@ void PlaceFinder::Sieve(std::vector<data::Position>* places) {
   std::erase_if(others_, [](const Other& other) { return other.condition == nullptr; });
 }
 
-// Where most places are dropped, the next answers have more of them.
-void PlaceFinder::AdaptLimit(size_t found, uint64_t bytes, size_t kept) {
+// Where most places are dropped, the next answers have more of them: a quarter more than the missing rows are expected to need.
+void PlaceFinder::AdaptLimit(size_t found, uint64_t bytes, size_t kept, uint32_t rows_wanted) {
   if (others_.empty() || 2 * kept > found) {
     limit_ = 0;
     return;
   }
   const uint64_t fit = kAnswerBytes * found / std::max<uint64_t>(1, bytes);
-  limit_ = static_cast<uint32_t>(
-      std::clamp<uint64_t>(std::min<uint64_t>(4 * found, fit), 1, kSievedAtOnceMax));
+  const uint64_t missing = rows_wanted - std::min<uint64_t>(rows_wanted, kept) + 1;
+  const uint64_t expected = kept == 0 ? 4 * found : missing * found / kept * 5 / 4;
+  limit_ = static_cast<uint32_t>(std::clamp<uint64_t>(
+      std::min({std::max<uint64_t>(expected, 4 * kFewPlaces), uint64_t{8} * found, fit}), 1,
+      kSievedAtOnceMax));
 }
 
 void PlaceFinder::Note(std::string step) const {

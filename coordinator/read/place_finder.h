@@ -78,7 +78,7 @@ class PlaceFinder {
                              data::IndexQuery query, const data::IndexMatches& leading);
   void EndWithOthers(data::IndexMatches* leading) const;
   void Sieve(std::vector<data::Position>* places);
-  void AdaptLimit(size_t found, uint64_t bytes, size_t kept);
+  void AdaptLimit(size_t found, uint64_t bytes, size_t kept, uint32_t rows_wanted);
   base::Task<Found> Ask(const ring::ClusterState& state, const ring::RangeReplicas& piece,
                         const data::IndexQuery& query);
   absl::StatusOr<ReplicaPlan> Plan(const ring::ClusterState& state,
@@ -91,6 +91,7 @@ class PlaceFinder {
   struct Other {
     const IndexCondition* condition;
     std::optional<data::IndexMatches> found;
+    double density = 0;  // In the last batch, it had so many postings for each leading one.
   };
 
   ShardContext& shard_;

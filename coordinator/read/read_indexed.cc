@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "coordinator/read/place_finder.h"
 #include "coordinator/read/range_plan.h"
 #include "coordinator/read/read.h"
+#include "coordinator/read/read_many.h"
 #include "coordinator/read/search_frontier.h"
 #include "coordinator/requests.h"
 #include "data/index_places.h"
@@ -28,6 +30,9 @@ using base::Task;
 
 constexpr size_t kPartitionsAtOnceMax = 64;
 constexpr size_t kSlicesMax = 100;
+// A request to an index costs about as much as this many of its postings.
+constexpr size_t kPostingsOfRequest = 128;
+constexpr size_t kPostingsOfSeek = 16;
 
 class IndexedRead {
  public:
@@ -55,6 +60,17 @@ class IndexedRead {
   }
 
  private:
+  // Places of one partition.
+  struct Part {
+    data::DecoratedKey key;
+    bool continues = false;  // The part before it has the same partition.
+    std::vector<data::Slice> slices;
+    bool whole = false;  // all rows that the command selects
+    data::Position last;
+    // The later postings of the partition were dropped, because these reach per_partition_limit.
+    bool cut = false;
+  };
+
   // ---- 1. places ----
 
   Task<absl::Status> ReadOnce() { return is_near() ? ReadNearest() : ReadPieces(); }
@@ -85,7 +101,9 @@ class IndexedRead {
         [](const data::Position& a, const data::Position& b) { return data::IsBehind(b, a); });
     nearest.places.erase(std::unique(nearest.places.begin(), nearest.places.end()),
                          nearest.places.end());
-    THOLOS_CO_RETURN_IF_ERROR(co_await ReadPlaces(std::move(nearest.places)));
+    std::vector<Part> parts;
+    AddParts(std::move(nearest.places), &parts);
+    THOLOS_CO_RETURN_IF_ERROR(co_await ReadParts(parts));
     page_.next = nearest.more ? after_ : std::nullopt;
     co_return absl::OkStatus();
   }
@@ -100,12 +118,10 @@ class IndexedRead {
           after_.has_value() && piece.range.Contains(after_->key.token) && !IsStartOfToken(*after_);
       std::optional<data::Position> after = inside ? after_ : std::nullopt;
       do {
-        THOLOS_CO_ASSIGN_OR_RETURN(
-            PlaceFinder::Batch batch,
-            co_await finder_.Next(*state, piece, std::move(after), command_.row_limit - rows_));
-        THOLOS_CO_RETURN_IF_ERROR(co_await ReadPlaces(std::move(batch.places)));
+        THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Part> parts,
+                                   co_await FindParts(*state, piece, &after));
+        THOLOS_CO_RETURN_IF_ERROR(co_await ReadParts(parts));
         if (page_.next.has_value()) co_return absl::OkStatus();
-        after = std::move(batch.end);
         if (after.has_value()) after_ = after;
         // Perhaps without a row.
         if (after.has_value() && shard_.clock.Now() >= half_) {
@@ -117,24 +133,53 @@ class IndexedRead {
     co_return absl::OkStatus();
   }
 
+  // Moves `*after` behind the parts, or resets it at the end of the piece. Where partitions have far more postings than
+  // per_partition_limit, it requests a few of each and seeks past the rest.
+  Task<absl::StatusOr<std::vector<Part>>> FindParts(const ring::ClusterState& state,
+                                                    const ring::RangeReplicas& piece,
+                                                    std::optional<data::Position>* after) {
+    const uint32_t wanted = command_.row_limit - rows_;
+    std::vector<Part> parts;
+    bool seeks = false;
+    do {
+      const auto postings = static_cast<uint32_t>(std::min(
+          uint64_t{wanted}, (uint64_t{2} * command_.per_partition_limit) + spare_postings_));
+      THOLOS_CO_ASSIGN_OR_RETURN(PlaceFinder::Batch batch,
+                                 co_await finder_.Next(state, piece, std::move(*after), postings));
+      if (batch.places.size() > wanted) {  // Other indexes have left more than was expected.
+        batch.places.resize(wanted);
+        batch.end = batch.places.back();
+      }
+      const size_t found = batch.places.size();
+      const size_t dropped = AddParts(std::move(batch.places), &parts);
+      *after = std::move(batch.end);
+      const bool ends_in_cut =
+          dropped > 0 && after->has_value() && (*after)->key == parts.back().key;
+      if (ends_in_cut) (*after)->clustering.reset();
+      seeks = ends_in_cut && dropped >= std::min(kPostingsOfRequest, found / 2);
+      if (after->has_value())
+        spare_postings_ = seeks ? kPostingsOfSeek : std::min<uint64_t>(4 * spare_postings_, wanted);
+    } while (seeks && parts.size() < kPartitionsAtOnceMax &&
+             parts.size() * command_.per_partition_limit < wanted && shard_.clock.Now() < half_);
+    co_return parts;
+  }
+
   // ---- 2. rows ----
 
-  // Places of one partition.
-  struct Part {
-    data::DecoratedKey key;
-    std::vector<data::Slice> slices;
-    bool whole = false;  // all rows that the command selects
-    data::Position last;
-  };
-
-  std::vector<Part> PartsOf(std::vector<data::Position> places) const {
-    std::vector<Part> parts;
+  // Returns how many postings of the last partition it has dropped. REQUIRES: `places` begin behind the last partition of `*parts`.
+  size_t AddParts(std::vector<data::Position> places, std::vector<Part>* parts) const {
+    size_t postings = 0;  // of the last partition
     for (data::Position& place : places) {
-      if (!parts.empty() && parts.back().key == place.key && parts.back().whole) continue;
-      const bool same = !parts.empty() && parts.back().key == place.key &&
-                        parts.back().slices.size() < kSlicesMax;
-      if (!same) parts.push_back({.key = place.key});
-      Part& part = parts.back();
+      const bool same = !parts->empty() && parts->back().key == place.key;
+      if (same && parts->back().whole) continue;
+      postings = same ? postings + 1 : 1;
+      if (postings > command_.per_partition_limit) {
+        parts->back().cut = true;
+        continue;
+      }
+      if (!same || parts->back().slices.size() == kSlicesMax)
+        parts->push_back({.key = place.key, .continues = same});
+      Part& part = parts->back();
       if (place.clustering.has_value()) {
         part.slices.push_back({*place.clustering, data::Behind(*place.clustering)});
       } else {
@@ -143,11 +188,7 @@ class IndexedRead {
       }
       part.last = std::move(place);
     }
-    if (!command_.reversed) return parts;
-    for (Part& part : parts) {
-      if (!part.whole) std::reverse(part.slices.begin(), part.slices.end());
-    }
-    return parts;
+    return postings - std::min<size_t>(postings, command_.per_partition_limit);
   }
 
   data::ReadCommand CommandFor(const Part& part) const {
@@ -156,9 +197,13 @@ class IndexedRead {
                               .slices = part.slices,
                               .reversed = command_.reversed,
                               .now_seconds = command_.now_seconds};
+    if (command_.reversed && !part.whole) std::ranges::reverse(command.slices);
     if (!is_near()) command.columns = command_.columns;
     // Rows that were found one by one are all wanted.
-    if (part.whole && !is_near()) command.row_limit = command_.row_limit - rows_;
+    if (part.whole && !is_near()) {
+      command.row_limit = command_.row_limit - rows_;
+      command.per_partition_limit = command_.per_partition_limit;
+    }
     const bool inside = part.whole && after_.has_value() && after_->key == part.key;
     if (inside && !is_near()) command.after = after_;
     return command;
@@ -208,14 +253,34 @@ class IndexedRead {
     co_return pages;
   }
 
+  // A batch chooses its own byte limits, from the sizes of the table's recent reads. They must be within those of `commands`.
+  static bool CanShareMessages(const ShardContext& shard,
+                               const std::vector<data::ReadCommand>& commands,
+                               const RequestOptions& options) {
+    const data::ReadCommand& first = commands.front();
+    const int64_t limit =
+        ReadSizes::LimitFor(shard.reads.sizes.Expected(first.table, ReadSizes::Kind::kPartition),
+                            Coordinator::kReadManyBytes);
+    return commands.size() > 1 && CanBatchReads(options) &&
+           std::cmp_less_equal(limit, first.bytes_max) &&
+           std::ranges::none_of(commands, [](const auto& each) { return each.after.has_value(); });
+  }
+
   static Task<std::vector<absl::StatusOr<ReadPage>>> ReadThere(
       ShardContext& shard, std::vector<data::ReadCommand> commands, RequestOptions options) {
+    ReadPages pages;
+    if (CanShareMessages(shard, commands, options)) {
+      std::vector<KeyRead> batch;
+      batch.reserve(commands.size());
+      for (const data::ReadCommand& command : commands) batch.push_back({command});
+      pages = co_await ReadInBatches(shard, std::move(batch), options);
+    }
     Reader reader(shard);
     std::vector<Task<absl::StatusOr<ReadPage>>> reads;
-    for (data::ReadCommand& command : commands) {
+    for (data::ReadCommand& command : std::span(commands).subspan(pages.size())) {
       reads.push_back(reader.Read(std::move(command), options));
     }
-    std::vector<absl::StatusOr<ReadPage>> pages = co_await base::WhenAll(std::move(reads));
+    std::ranges::move(co_await base::WhenAll(std::move(reads)), std::back_inserter(pages));
     // It is this shard's, and does not travel: these are small.
     for (absl::StatusOr<ReadPage>& page : pages) {
       if (page.ok()) page->room.reset();
@@ -224,8 +289,7 @@ class IndexedRead {
   }
 
   // Until the page is full; then it says where it ends.
-  Task<absl::Status> ReadPlaces(std::vector<data::Position> places) {
-    const std::vector<Part> parts = PartsOf(std::move(places));
+  Task<absl::Status> ReadParts(const std::vector<Part>& parts) {
     size_t at_once = kPartitionsAtOnceMax;
     for (size_t done = 0; done < parts.size();) {
       const size_t count = std::min(at_once, parts.size() - done);
@@ -273,6 +337,7 @@ class IndexedRead {
 
   // Whether the page is full.
   bool Append(ReadPage read, const Part& part) {
+    if (!part.continues) rows_before_partition_ = rows_;
     page_.tombstones += read.tombstones;
     page_.repaired += read.repaired;
     if (!read.encoded.empty() && (part.whole || HasLiveRow(read.encoded))) {
@@ -300,7 +365,12 @@ class IndexedRead {
     // A page ends where one of its partitions was read in part.
     const bool inside = read.next.has_value();
     after_ = inside ? std::move(read.next) : part.last;
-    const bool full = inside || rows_ >= command_.row_limit || bytes_ >= command_.bytes_limit ||
+    // Postings of deleted rows give fewer rows than the limit, and then the dropped ones are needed.
+    const bool lacks_rows = part.cut &&
+                            rows_ - rows_before_partition_ < command_.per_partition_limit &&
+                            !shard_.options.faults.Has("cut_postings_trusted");
+    const bool full = inside || lacks_rows || rows_ >= command_.row_limit ||
+                      bytes_ >= command_.bytes_limit ||
                       page_.tombstones >= shard_.options.page_tombstones_max ||
                       shard_.clock.Now() >= half_ || !memory_.Hold(bytes_);
     page_.room = rooms_;
@@ -327,6 +397,9 @@ class IndexedRead {
       std::make_shared<std::vector<std::shared_ptr<const void>>>();
   PartialPageMemory memory_{shard_.room.in_flight, kRangeReadCost};
   uint32_t rows_ = 0;
+  uint32_t rows_before_partition_ = 0;  // The page had so many before its last partition.
+  uint64_t spare_postings_ =
+      kPostingsOfRequest;  // The next request is for so many beyond the limit.
   uint64_t bytes_ = 0;
 };
 

@@ -6,6 +6,8 @@
 //
 // What a row really has is settled by reading it: that it was changed or deleted since, at a replica
 // that does not find it, cannot be missed.
+//
+// The page leaves out a partition's later rows only if it has per_partition_limit rows of it. It may have more than that.
 #pragma once
 
 #include <functional>

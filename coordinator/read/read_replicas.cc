@@ -141,21 +141,19 @@ class ReplicaSetRead {
   }
 
   base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> FirstRound() {
-    return ReadRound::Run(shard_,
-                          {.message = ReadMessage::Of(AskedOfReplicas(), options_.background),
-                           .candidates = plan_.targets,
-                           .answers = {.needs = plan_.needs, .extra = AskedBeyond()},
-                           .level = options_.consistency,
-                           .deadline = options_.deadline,
-                           .epoch = plan_.epoch,
-                           .trace = options_.trace,
-                           .speculative_retry = policy_.speculative_retry});
+    return ReadRound::Run(shard_, {.message = ReadMessage::Of(*command_, options_.background),
+                                   .candidates = plan_.targets,
+                                   .answers = {.needs = plan_.needs, .extra = AskedBeyond()},
+                                   .level = options_.consistency,
+                                   .deadline = options_.deadline,
+                                   .epoch = plan_.epoch,
+                                   .trace = options_.trace,
+                                   .speculative_retry = policy_.speculative_retry});
   }
 
   bool MayPassOn(const data::EncodedResult& agreed) const {
     return IsPage(agreed) && !undecided_.has_value() &&
-           (!options_.with_removed || agreed.tombstones == 0) &&
-           (plan_.required() == 1 || command_->per_partition_limit > agreed.partitions.live_rows);
+           (!options_.with_removed || agreed.tombstones == 0);
   }
 
   ReadPage PassOn(data::EncodedResult&& agreed) const {
@@ -181,15 +179,24 @@ class ReplicaSetRead {
       options_.trace->Add("the replicas disagree: reading all data, to repair");
     const ReadMemory::Room for_all = shard_.reads.memory.Take(
         (static_cast<int64_t>(plan_.required()) - 1) * ReadMemory::ChargeOf(command_->bytes_max));
-    data::ReadCommand whole = AskedOfReplicas();
+    data::ReadCommand whole = *command_;
     // A repair from reduced rows would write a part of a row, or a cell without its value.
     if (whole.columns.has_value() && !shard_.options.faults.Has("half_row_repaired")) {
       whole.columns.reset();
       for (ReplicaAnswer& answer : answers) answer.data.reset();
     }
     THOLOS_CO_RETURN_IF_ERROR(
-        co_await FetchAllData(ReadMessage::Of(std::move(whole), options_.background), &answers));
-    co_return co_await ResolveAndRepair(std::move(answers));
+        co_await FetchAllData(ReadMessage::Of(whole, options_.background), &answers));
+    Resolution resolution = ResolveAnswers(answers);
+    if (resolution.passes_partition_limit &&
+        !shard_.options.faults.Has("partition_limits_trusted")) {
+      whole.per_partition_limit = data::ReadCommand().per_partition_limit;
+      for (ReplicaAnswer& answer : answers) answer.data.reset();
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await FetchAllData(ReadMessage::Of(std::move(whole), options_.background), &answers));
+      resolution = ResolveAnswers(answers);
+    }
+    co_return co_await RepairFrom(std::move(resolution), std::move(answers));
   }
 
   // 2. Data from those that gave digests, or from spares in their place.
@@ -226,8 +233,8 @@ class ReplicaSetRead {
     co_return absl::OkStatus();
   }
 
-  // 3. The merge law over them; whoever lacks something of it gets it before the read answers.
-  base::Task<absl::StatusOr<Resolution>> ResolveAndRepair(std::vector<ReplicaAnswer> answers) {
+  // 3. The merge law over them.
+  Resolution ResolveAnswers(const std::vector<ReplicaAnswer>& answers) {
     std::vector<data::ReadResult> results;
     for (const ReplicaAnswer& answer : answers) {
       answer_bytes_ = std::max(answer_bytes_, answer.data->counted_bytes);
@@ -236,8 +243,14 @@ class ReplicaSetRead {
     }
     const base::SeededBugs& faults = shard_.options.faults;
     if (faults.Has("first_answer_wins")) results.resize(1);
-    Resolution resolution = Resolve(*command_, std::move(results), faults);
-    if (faults.Has("repairs_skipped") || resolution.needed != 0) co_return resolution;
+    return Resolve(*command_, std::move(results), faults);
+  }
+
+  // 4. Whoever lacks something of the result gets it before the read answers.
+  base::Task<absl::StatusOr<Resolution>> RepairFrom(Resolution resolution,
+                                                    std::vector<ReplicaAnswer> answers) {
+    if (shard_.options.faults.Has("repairs_skipped") || resolution.needed != 0)
+      co_return resolution;
 
     ReadRepair repair{.table = command_->table,
                       .level = options_.consistency,
@@ -285,14 +298,6 @@ class ReplicaSetRead {
 
   uint32_t AskedBeyond() const {
     return policy_.speculative_retry.kind() == SpeculativeRetry::Kind::kAlways ? 1 : 0;
-  }
-
-  // A replica that left a partition at its own limit would not say what it knows of the rest;
-  // others' rows of it could then not be trusted.
-  data::ReadCommand AskedOfReplicas() const {
-    data::ReadCommand asked = *command_;
-    if (plan_.required() > 1) asked.per_partition_limit = data::ReadCommand().per_partition_limit;
-    return asked;
   }
 
   ReadPage PageOf(Resolution resolution) {

@@ -154,6 +154,38 @@ class LimitCut {
   uint64_t bytes_ = 0;
 };
 
+size_t LiveRowsOf(const ReadCommand& command, const Partition& partition) {
+  return static_cast<size_t>(std::ranges::count_if(
+      partition.rows, [&command](const Row& row) { return row.LiveAt(command.now_seconds); }));
+}
+
+// The last rows of the partitions that a replica may have left at per_partition_limit.
+std::vector<Position> EndsAtPartitionLimit(const ReadCommand& command,
+                                           const std::vector<ReadResult>& answers) {
+  std::vector<Position> ends;
+  for (const ReadResult& answer : answers) {
+    for (const Partition& partition : answer.partitions) {
+      if (partition.rows.size() >= command.per_partition_limit &&
+          LiveRowsOf(command, partition) == command.per_partition_limit)
+        ends.push_back({partition.key, partition.rows.back().clustering});
+    }
+  }
+  return ends;
+}
+
+// Whether the page says anything about the rows behind `end` in its partition.
+bool CoversMoreThan(const ReadCommand& command, const Resolution& page, const Position& end) {
+  const auto partition = std::ranges::lower_bound(page.merged, end.key, {}, &Partition::key);
+  if (partition == page.merged.end()) return false;
+  Position last{end.key};
+  if (LiveRowsOf(command, *partition) == command.per_partition_limit) {
+    last.clustering = partition->rows.back().clustering;
+  } else if (page.next.has_value() && page.next->key == end.key) {
+    last = *page.next;
+  }
+  return std::is_gt(ComparePositions(last, end, command.reversed));
+}
+
 // A partition of one answer with rows ascending.
 Partition Ascending(const ReadCommand& command, Partition partition) {
   Turn(command, &partition);
@@ -174,9 +206,12 @@ Resolution Resolve(const ReadCommand& command, std::vector<ReadResult> answers,
   for (const ReadResult& answer : answers) {
     if (answer.omitted) omitted.push_back(*answer.end);
   }
+  const std::vector<Position> ends = EndsAtPartitionLimit(command, answers);
   page.merged = MergeAnswers(command, std::move(answers), faults);
   if (page.next.has_value()) CutAtBound(command, *page.next, &page.merged);
   LimitCut(command, bytes_max, &page).Apply();
+  page.passes_partition_limit = std::ranges::any_of(
+      ends, [&](const Position& end) { return CoversMoreThan(command, page, end); });
   for (const Position& each : omitted) {
     if (!each.clustering.has_value() && page.next.has_value() && page.next->key == each.key)
       page.next = each;

@@ -42,6 +42,9 @@ struct Resolution {
   uint64_t needed = 0;
   // Some replica has left out the row, or the partition, at `next` (ReadResult::omitted).
   bool omitted = false;
+  // Some answer has exactly per_partition_limit live rows of a partition, and `merged` covers more of that partition. If that
+  // replica was given the limit, it may have left out rows or tombstones, and the resolution is void.
+  bool passes_partition_limit = false;
 };
 
 // `answers`: at least one, each as data::EncodedResult::Parse wants it. The limits counted are row_limit and

@@ -11,9 +11,13 @@ namespace tholos::coordinator {
 void ViewUpkeep::Start(ChangeSchemaFunction change_schema) {
   change_schema_ = std::move(change_schema);
   const base::WorkOwner owner = base::WorkOwner::Maintenance();
-  jobs_.Start({.name = "views.build", .at_once = true, .trigger = &changed_, .owner = owner},
+  jobs_.Start({.name = "views.build",
+               .is_bulk = true,
+               .at_once = true,
+               .trigger = &changed_,
+               .owner = owner},
               &ViewUpkeep::RunBuilds, this);
-  jobs_.Start({.name = "views.sweep", .period = absl::Minutes(10), .owner = owner},
+  jobs_.Start({.name = "views.sweep", .is_bulk = true, .period = absl::Minutes(10), .owner = owner},
               &ViewUpkeep::RunSweeps, this);
 }
 

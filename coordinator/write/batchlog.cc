@@ -184,8 +184,8 @@ void Batchlog::Start() {
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     deps_.executor.shard(i).Post([this, i] {
       shards_[static_cast<size_t>(i)]->jobs.Start(
-          {.name = "batchlog.replay", .period = options_.replay_interval}, &Batchlog::ReplayDue,
-          this, i);
+          {.name = "batchlog.replay", .is_bulk = true, .period = options_.replay_interval},
+          &Batchlog::ReplayDue, this, i);
     });
   }
 }

@@ -26,6 +26,7 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> FilteredRead::Fetch(Request& r
     co_return co_await ReadGap(request, std::move(read));
   uint64_t matches = 0;
   for (const data::Partition& partition : page.partitions) matches += partition.rows.size();
+  matches_ += matches;
   *skipped += page.scanned_rows - std::min(page.scanned_rows, matches);
   co_return coordinator::ReadPage{.partitions = std::move(page.partitions),
                                   .next = std::move(page.next),

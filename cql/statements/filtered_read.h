@@ -24,6 +24,8 @@ class FilteredRead {
       : scan_{.command = std::move(command), .paged = true} {}
 
   size_t filter_count() const { return scan_.command.filters.size(); }
+  // The rows that scans have returned so far.
+  uint64_t matches() const { return matches_; }
   // As Coordinator::Read of `read`, which has the scan's range and no slices. The caller can use `wanted`
   // matching rows. The rows that replicas have filtered out are added to `*skipped`.
   base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(Request& request, data::ReadCommand read,
@@ -34,6 +36,7 @@ class FilteredRead {
                                                             data::ReadCommand read) const;
 
   coordinator::ScanRequest scan_;
+  uint64_t matches_ = 0;
   data::Token gap_end_ =
       data::kMinToken;  // Ordinary reads are used up to and including this token.
 };

@@ -28,12 +28,15 @@ absl::Status Grouper::Finish() {
   return empty_result ? absl::OkStatus() : FinishGroup();
 }
 
+// Without a grouping, a partition is read again only if none of its rows was taken.
 absl::Status Grouper::Mark() {
+  if (!options_.grouping) return absl::OkStatus();
   if (!group_.empty()) THOLOS_RETURN_IF_ERROR(FinishGroup());
   return answer_.Mark();
 }
 
 void Grouper::Rewind() {
+  if (!options_.grouping) return;
   group_.Reset();
   answer_.Rewind();
 }
@@ -45,7 +48,7 @@ absl::StatusOr<Next> Grouper::TakeRow(const RowView& view) {
   }
   evaluation_->view = &view;
   THOLOS_RETURN_IF_ERROR(group_.Add(*evaluation_));
-  return options_.distinct ? Next::kSkipPartition : Next::kMore;
+  return options_.first_row_only ? Next::kSkipPartition : Next::kMore;
 }
 
 absl::StatusOr<Next> Grouper::Separate(const RowView& view) {
@@ -56,22 +59,23 @@ absl::StatusOr<Next> Grouper::Separate(const RowView& view) {
   if (!group_.empty()) {
     THOLOS_RETURN_IF_ERROR(FinishGroup());
     if (same_partition) ++reader_.state().partition_rows;
+    if (same_partition && !wants_later_groups_) return Next::kSkipPartition;
   }
   if (LimitReached()) return Next::kStopBefore;
   const std::optional<uint32_t>& limit = options_.per_partition_limit;
   if (limit && reader_.state().partition_rows >= *limit) return Next::kSkipPartition;
   if (IsLate() || answer_.StopsReader(reader_.isolates())) return Next::kStopBefore;
   partition_ = *view.partition;
+  key_index_ = reader_.state().key_index;
   key_ = std::move(key);
-  clustering_.reset();
-  if (view.clustering != nullptr) clustering_ = *view.clustering;
+  clustering_ = reader_.clustering();
   return Next::kMore;
 }
 
 absl::Status Grouper::FinishGroup() {
   if (reader_.state().remaining) --*reader_.state().remaining;
   THOLOS_RETURN_IF_ERROR(group_.Finish(*evaluation_, answer_.next()));
-  answer_.Added(clustering_ ? &*clustering_ : nullptr);
+  wants_later_groups_ = answer_.Added({key_index_, clustering_});
   return absl::OkStatus();
 }
 

@@ -20,8 +20,8 @@ class Grouper final : public RewindableTaker {
  public:
   struct Options {
     const Selection& selection;
-    const std::optional<Grouping>& grouping;  // none: one group of all rows
-    bool distinct = false;
+    const std::optional<Grouping>& grouping;      // none: one group of all rows
+    bool first_row_only = false;                  // It takes no other row of a partition.
     std::optional<uint32_t> per_partition_limit;  // groups
   };
   Grouper(Options options, RowReader& reader, Answer& answer)
@@ -35,9 +35,11 @@ class Grouper final : public RewindableTaker {
   bool full() const {
     return options_.grouping && group_.empty() && (answer_.IsFull() || IsLate());
   }
+  // The values of the partition key of the latest group.
+  const std::vector<std::string>& partition() const { return partition_; }
   // After the last row.
   absl::Status Finish();
-  // Only with a grouping, whose groups end with their partition.
+  // Only with a grouping, whose groups end with their partition, or with `first_row_only`.
   absl::Status Mark() override;
   void Rewind() override;
 
@@ -58,8 +60,10 @@ class Grouper final : public RewindableTaker {
   std::optional<Evaluation> key_evaluation_;
   // These identify the current group.
   std::vector<std::string> partition_;
+  size_t key_index_ = 0;
   std::string key_;
-  std::optional<std::vector<std::string>> clustering_;  // of its first row
+  std::string clustering_;          // of its first row
+  bool wants_later_groups_ = true;  // of the partition of the last finished group
   absl::Status status_;
 };
 

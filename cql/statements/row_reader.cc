@@ -18,6 +18,10 @@ namespace {
 // Rows of a read that may all be filtered out.
 constexpr uint32_t kFilteredFetchRows = 1000;
 constexpr uint32_t kIndexedFetchRows = 200;
+// Fewer rows than these cost little beside the read itself.
+constexpr uint64_t kFewRows = 16;
+// A scan reads whole partitions, so up to this many rows an ordinary read is cheaper.
+constexpr uint32_t kRowsBeforeScan = 128;
 constexpr size_t kSlicesAtATime = 4096;
 constexpr uint64_t kPartitionRowsGuess = 16;
 
@@ -52,7 +56,7 @@ bool HasLiveCell(const data::Row& row, int64_t now_seconds) {
 
 }  // namespace
 
-data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
+data::ReadCommand RowReader::NextCommand(size_t ahead) const {
   data::ReadCommand command;
   command.table = options_.table->id;
   command.range = options_.range;
@@ -62,28 +66,52 @@ data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
   command.after = state_.after;
   command.now_seconds = request_.wall_seconds();
   command.columns = options_.columns;
-  command.row_limit = RowLimit(rows);
+  command.row_limit = row_limit_;
   if (ReadsIsolated()) command.bytes_limit = std::max(options_.first_bytes, raised_.bytes);
-  if (options_.per_partition_limit && options_.filters.empty() && options_.counts_rows) {
-    command.per_partition_limit = *options_.per_partition_limit;
-  }
+  command.per_partition_limit = PartitionLimit();
   return command;
 }
 
-uint32_t RowReader::RowLimit(uint32_t rows) const {
-  // All that an index finds counts, if there is no other condition.
-  if (options_.index)
-    return options_.filters.size() == 1 ? rows : std::max(rows, kIndexedFetchRows);
-  if (ReadsIsolated()) rows = options_.rewindable ? std::max(rows, raised_.rows) : UINT32_MAX;
-  return options_.filters.empty() ? rows : std::max(rows, kFilteredFetchRows);
+// How many rows to read for so many results, over all partitions.
+uint32_t RowReader::RowsFor(uint32_t results) const {
+  if (options_.rows_per_result == 0) return results;
+  const uint32_t most = !options_.counts_rows ? kPageRowsDefault
+                        : options_.index      ? kIndexedFetchRows
+                                              : kFilteredFetchRows;
+  const uint64_t expected =
+      std::max({uint64_t{results} * options_.rows_per_result, considered_, kFewRows});
+  return std::max(results, static_cast<uint32_t>(std::min<uint64_t>(expected, most)));
 }
 
-// `page` is about to be taken, and was read for so many rows.
-absl::Status RowReader::MarkIfPart(const coordinator::ReadPage& page, uint32_t rows) {
+uint32_t RowReader::RowLimit(uint32_t rows) const {
+  if (options_.by_key && !ReplicasCountRows()) rows = std::min(rows, options_.partition_rows);
+  if (!ReadsIsolated()) return rows;
+  return options_.rewindable ? std::max(rows, raised_.rows) : UINT32_MAX;
+}
+
+// For one partition, the estimate is the row limit, so that its page says whether there is more.
+uint32_t RowReader::PartitionLimit() const {
+  if (ReplicasCountRows()) return *options_.per_partition_limit;
+  return options_.by_key || options_.moving ? UINT32_MAX : options_.partition_rows;
+}
+
+void RowReader::RaisePartitionRows() {
+  options_.partition_rows =
+      static_cast<uint32_t>(std::min<uint64_t>(uint64_t{4} * options_.partition_rows, UINT32_MAX));
+}
+
+// The page may lack later rows of the partition that was just taken, and they are wanted.
+bool RowReader::IsCutAtEstimate() const {
+  return page_partition_rows_ >= PartitionLimit() && !PartitionIsFull() && state_.after &&
+         state_.after->clustering && !request_.services->faults.Has("estimate_taken_for_limit");
+}
+
+// `page` is about to be taken.
+absl::Status RowReader::MarkIfPart(const coordinator::ReadPage& page) {
   mark_.reset();
   if (!page.ends_inside_partition() || !ReadsIsolated() || options_.rewindable == nullptr)
     return absl::OkStatus();
-  Limits larger{RowLimit(rows), std::max(options_.first_bytes, raised_.bytes)};
+  Limits larger{row_limit_, std::max(options_.first_bytes, raised_.bytes)};
   if (page.live_rows() >= larger.rows) {
     larger.rows = static_cast<uint32_t>(std::min<uint64_t>(4 * page.live_rows(), UINT32_MAX));
   } else if (larger.bytes < data::kIsolatedBytesMax) {
@@ -127,7 +155,10 @@ coordinator::RequestOptions RowReader::Routing() const {
 
 size_t RowReader::PartitionsAtATime(uint32_t rows) const {
   if (!options_.by_key || state_.after || alone_) return 1;
-  const uint64_t guess = options_.table->clustering_size() == 0 ? 1 : kPartitionRowsGuess;
+  const uint64_t guess =
+      options_.table->clustering_size() == 0
+          ? 1
+          : std::min<uint64_t>({kPartitionRowsGuess, row_limit_, PartitionLimit()});
   const uint64_t rows_each =
       targets_ended_ == 0 ? guess : std::max<uint64_t>(1, considered_ / targets_ended_);
   // Each read has a copy of the slices.
@@ -137,17 +168,17 @@ size_t RowReader::PartitionsAtATime(uint32_t rows) const {
                    std::max(useful, coordinator::Coordinator::kReadsAtOnceMin)});
 }
 
-base::Task<coordinator::ReadPages> RowReader::FetchMany(uint32_t rows, size_t partitions) {
+base::Task<coordinator::ReadPages> RowReader::FetchMany(size_t partitions) {
   if (!options_.index && !HasOwnReader(*options_.table)) {
     std::vector<coordinator::KeyRead> reads;
     reads.reserve(partitions);
-    for (size_t i = 0; i < partitions; ++i) reads.push_back({NextCommand(rows, i)});
+    for (size_t i = 0; i < partitions; ++i) reads.push_back({NextCommand(i)});
     return request_.services->coordinator.ReadMany(std::move(reads), Routing());
   }
   partitions = std::min(partitions, coordinator::Coordinator::kReadsAtOnceMin);
   std::vector<base::Task<absl::StatusOr<coordinator::ReadPage>>> reads;
   for (size_t i = 0; i < partitions; ++i) {
-    data::ReadCommand command = NextCommand(rows, i);
+    data::ReadCommand command = NextCommand(i);
     command.bytes_limit = command.bytes_max = command.bytes_limit / partitions;
     reads.push_back(Fetch(std::move(command)));
   }
@@ -169,15 +200,28 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Find(data::ReadComm
   const bool failed = error.has_value() && error->kind == base::RequestErrorKind::kFailure;
   if (!failed || !options_.may_scan) co_return page;
   options_.index.reset();
+  options_.rows_per_result = kFilteredFetchRows;
   command.row_limit = std::max(command.row_limit, kFilteredFetchRows);
   co_return co_await coordinator.Read(std::move(command), Routing());
 }
 
-base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::FetchFiltered(uint32_t rows) {
-  data::ReadCommand command = NextCommand(rows);
-  const bool all_match = options_.at_replicas->filter_count() == options_.filters.size();
-  const uint32_t wanted = all_match ? rows : command.row_limit;
+base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::FetchFiltered(uint32_t results) {
+  data::ReadCommand command = NextCommand();
+  const bool needs_few_of_each =
+      command.per_partition_limit <= kRowsBeforeScan && considered_ <= kFewRows * matched_;
+  if (row_limit_ <= kRowsBeforeScan || needs_few_of_each) return Fetch(std::move(command));
+  const bool all_match =
+      options_.counts_rows && options_.at_replicas->filter_count() == options_.filters.size();
+  const uint32_t wanted = all_match ? results : row_limit_;
   return options_.at_replicas->Fetch(request_, std::move(command), wanted, &considered_);
+}
+
+void RowReader::Restart() {
+  state_ = {};
+  raised_ = {};
+  mark_.reset();
+  key_tombstones_ = 0;
+  done_ = alone_ = ran_out_ = beyond_isolation_ = false;
 }
 
 base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
@@ -193,18 +237,20 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
   if (considered_ + tombstones_ + targets_ended_ > 0) co_await base::YieldIfDue();
   if (const absl::Status late = CheckInTime(request_); !late.ok()) co_return TooLate(late);
   if (std::exchange(ran_out_, false)) Rewind();
-  const size_t partitions = PartitionsAtATime(rows);
+  const uint32_t all_rows = RowsFor(rows);
+  row_limit_ = RowLimit(all_rows);
+  const size_t partitions = PartitionsAtATime(all_rows);
   if (partitions > 1) {
     at_a_time_ = std::min(2 * at_a_time_, kPartitionsAtATimeMax);
-    const absl::Status taken = co_await TakeAhead(co_await FetchMany(rows, partitions), rows, take);
+    const absl::Status taken = co_await TakeAhead(co_await FetchMany(partitions), take);
     if (!taken.ok()) co_return taken;
     co_return !done_;
   }
   absl::StatusOr<coordinator::ReadPage> page =
-      co_await (options_.at_replicas ? FetchFiltered(rows) : Fetch(NextCommand(rows)));
+      co_await (options_.at_replicas ? FetchFiltered(rows) : Fetch(NextCommand()));
   if (IsTimeout(page.status())) co_return TooLate(page.status());
   if (!page.ok()) co_return page.status();
-  THOLOS_CO_RETURN_IF_ERROR(MarkIfPart(*page, rows));
+  THOLOS_CO_RETURN_IF_ERROR(MarkIfPart(*page));
   const absl::StatusOr<bool> whole = IsLarge(*page, options_)
                                          ? co_await TakeLargePage(*std::move(page), take)
                                          : TakePage(*std::move(page), take);
@@ -225,7 +271,7 @@ absl::Status RowReader::TooLate(const absl::Status& timeout) const {
 // Up to a partition that has more than its share. What was read behind it is read again: to keep it
 // would be to hold memory while that one waits for some.
 base::Task<absl::Status> RowReader::TakeAhead(
-    std::vector<absl::StatusOr<coordinator::ReadPage>> pages, uint32_t rows, Taker take) {
+    std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take) {
   uint64_t checked = considered_;
   if (options_.moving)
     options_.moving->DropOutdated(state_.key_index, request_.wall_seconds(), &pages);
@@ -237,9 +283,9 @@ base::Task<absl::Status> RowReader::TakeAhead(
       co_await base::YieldIfDue();
     }
     const bool lacks_room = page->needed != 0 || (isolates() && page->ends_inside_partition() &&
-                                                  page->live_rows() < RowLimit(rows));
+                                                  page->live_rows() < row_limit_);
     if (!lacks_room) {
-      THOLOS_CO_RETURN_IF_ERROR(MarkIfPart(*page, rows));
+      THOLOS_CO_RETURN_IF_ERROR(MarkIfPart(*page));
       THOLOS_CO_ASSIGN_OR_RETURN(const bool whole,
                                  IsLarge(*page, options_)
                                      ? co_await TakeLargePage(*std::move(page), take)
@@ -256,7 +302,9 @@ base::Task<absl::Status> RowReader::TakeAhead(
 void RowReader::BeginPage(const coordinator::ReadPage& page) {
   tombstones_ += page.tombstones;
   key_tombstones_ += page.tombstones;
-  most_tombstones_ = std::max(most_tombstones_, {key_tombstones_, state_.key_index});
+  if (options_.by_key && page.tombstones > 0 && key_tombstones_ >= most_tombstones_.first)
+    most_tombstones_ = {key_tombstones_, options_.keys[state_.key_index]};
+  page_partition_rows_ = 0;
   std::optional<data::Timestamp>& newest = request_.newest_read;
   newest = newest && page.newest ? std::max(newest, page.newest) : std::nullopt;
   if (std::string* const output = options_.output; output != nullptr && !page.encoded.empty()) {
@@ -308,6 +356,10 @@ absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Positio
   while (paused_ || rows.NextPartition()) {
     THOLOS_ASSIGN_OR_RETURN(const Taken taken, TakePartition(rows, take));
     if (taken == Taken::kPaused) return false;
+    if (taken == Taken::kToTheEnd && IsCutAtEstimate()) {
+      RaisePartitionRows();
+      return false;
+    }
     if (taken == Taken::kToTheEnd) continue;
     if (taken == Taken::kSkipped) {
       // Behind the partition, whether the page ends within it or not.
@@ -322,8 +374,9 @@ absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Positio
     if (last && !next && more_keys) EndOfTarget();
     return false;
   }
-  if (next) {
+  if (next && !(options_.by_key && PartitionIsFull())) {
     if (!state_.after || state_.after->key != next->key) state_.partition_rows = 0;
+    if (next->clustering && !PartitionIsFull()) RaisePartitionRows();
     ran_out_ = ReadsIsolated() && next->clustering.has_value();
     state_.after = std::move(next);
     return false;
@@ -350,6 +403,7 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
   // A page of an index query can have one partition in several parts.
   if (continued && !state_.after->clustering) return Taken::kToTheEnd;
   if (!continued) state_.partition_rows = 0;
+  if (!continued && !is_at_row) page_partition_rows_ = 0;
   THOLOS_RETURN_IF_ERROR(data::DecodePartitionKey(*options_.table, key.key, &partition_values_));
   RowView view{.token = key.token,
                .partition = &partition_values_,
@@ -370,10 +424,12 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
           data::DecodeClustering(*options_.table, rows.clustering(), &clustering_values_));
     }
     rows.Show(&view);
+    clustering_ = rows.clustering();
     next =
         options_.moving ? TakeMovingRow(key, rows.clustering(), view, take) : TakeRow(view, take);
     if (next == Next::kStopBefore) break;
     last = rows.clustering();
+    ++page_partition_rows_;
     if (next != Next::kMore || !rows.NextLiveRow()) break;
   }
   if (next == Next::kSkipPartition) {
@@ -394,6 +450,7 @@ RowReader::Taken RowReader::TakeStaticRow(const data::DecoratedKey& key, bool co
                                           const RowView& view, Taker take) {
   const bool alone = !continued && options_.static_rows_alone && view.static_row != nullptr &&
                      HasLiveCell(*view.static_row, view.now_seconds);
+  clustering_ = {};
   const Next next = alone ? TakeRow(view, take) : Next::kMore;
   if (next == Next::kStopBefore) return Taken::kStoppedBefore;
   state_.after = data::Position{key, std::nullopt};
@@ -439,6 +496,7 @@ absl::StatusOr<bool> RowReader::TakeLateRows(const coordinator::ReadPage& page, 
                        .clustering = &clustering_values_,
                        .row = &row,
                        .now_seconds = request_.wall_seconds()};
+    clustering_ = row.clustering;
     if (TakeMovingRow(moved.key, row.clustering, view, take) != Next::kMore) return false;
   }
   return true;

@@ -8,12 +8,17 @@
 // replica counts from where it is asked to start, so in the middle of a partition it may give more
 // than is left of the limit; the reader counts itself.
 //
+// With filters or groups, nobody knows how many rows the answer needs. The first reads follow an estimate, and later ones grow
+// geometrically, so the rows that are read stay within a constant factor of those that are needed.
+//
 // Two reads of one partition could see half of a write. So if the caller wants more of a partition than a read has
 // brought, an isolating reader takes those rows back and reads the partition again with higher limits.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -58,6 +63,10 @@ struct RowReaderOptions {
   // Everything may be read instead, while the index is not there yet.
   bool may_scan = false;
   std::optional<uint32_t> per_partition_limit;
+  // If not 0, Read is given a number of matching rows or of groups, and each is expected to take so many rows.
+  uint32_t rows_per_result = 0;
+  // A partition is expected to be done with after so many rows. Reads ask for no more, and the reader raises it when it is too few.
+  uint32_t partition_rows = UINT32_MAX;
   // A partition without rows, but with a static row, gives a row: not if clustering columns are
   // restricted.
   bool static_rows_alone = true;
@@ -108,6 +117,11 @@ class RowReader {
   // there are no more. A partition with more than its share is read on alone by the next call.
   base::Task<absl::StatusOr<bool>> Read(uint32_t rows, Taker take);
 
+  // Begins again at the first key. The keys, slices and limits of the options may have changed.
+  void Restart();
+
+  // For a taker: the encoded clustering key of its row. It is empty for a static row alone.
+  std::string_view clustering() const { return clustering_; }
   // Nothing is left to read.
   bool done() const { return done_; }
   bool isolates() const { return options_.isolates && !options_.index.has_value(); }
@@ -119,8 +133,12 @@ class RowReader {
   uint64_t considered() const { return considered_; }
   // Tombstones that were read beside them (coordinator::ReadPage).
   uint64_t tombstones() const { return tombstones_; }
-  // The index in `keys` of the partition that had the most of them.
-  size_t key_of_most_tombstones() const { return most_tombstones_.second; }
+  // The partition among `keys` that had the most of them.
+  const data::DecoratedKey& key_of_most_tombstones() const { return most_tombstones_.second; }
+  // Rows that have passed the filters, also those that the replicas have found beyond the last one that was taken.
+  uint64_t matches() const {
+    return std::max(matched_, options_.at_replicas ? options_.at_replicas->matches() : 0);
+  }
   void AddTombstones(uint64_t count) { tombstones_ += count; }
   const PagingState& state() const { return state_; }
   PagingState& state() { return state_; }
@@ -130,20 +148,27 @@ class RowReader {
   // kStoppedBehind: the taker has had the row at which it stopped.
   enum class Taken : uint8_t { kToTheEnd, kStoppedBehind, kStoppedBefore, kSkipped, kPaused };
   // `ahead`: for the partition so many places behind the current one in the IN list.
-  data::ReadCommand NextCommand(uint32_t rows, size_t ahead = 0) const;
+  data::ReadCommand NextCommand(size_t ahead = 0) const;
+  uint32_t RowsFor(uint32_t results) const;
   uint32_t RowLimit(uint32_t rows) const;
-  absl::Status MarkIfPart(const coordinator::ReadPage& page, uint32_t rows);
+  bool ReplicasCountRows() const {
+    return options_.per_partition_limit && options_.filters.empty() && options_.counts_rows;
+  }
+  uint32_t PartitionLimit() const;
+  void RaisePartitionRows();
+  bool IsCutAtEstimate() const;
+  absl::Status MarkIfPart(const coordinator::ReadPage& page);
   void Rewind();
   size_t PartitionsAtATime(uint32_t rows) const;
-  base::Task<coordinator::ReadPages> FetchMany(uint32_t rows, size_t partitions);
+  base::Task<coordinator::ReadPages> FetchMany(size_t partitions);
   base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(data::ReadCommand command);
   base::Task<absl::StatusOr<coordinator::ReadPage>> Find(data::ReadCommand command);
-  base::Task<absl::StatusOr<coordinator::ReadPage>> FetchFiltered(uint32_t rows);
+  base::Task<absl::StatusOr<coordinator::ReadPage>> FetchFiltered(uint32_t results);
   absl::StatusOr<bool> TakePage(coordinator::ReadPage&& page, Taker take);
   base::Task<absl::StatusOr<bool>> TakeLargePage(coordinator::ReadPage page, Taker take);
   void BeginPage(const coordinator::ReadPage& page);
   base::Task<absl::Status> TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages,
-                                     uint32_t rows, Taker take);
+                                     Taker take);
   // `Rows` is one of page_rows.h.
   template <typename Rows>
   absl::StatusOr<bool> TakeRows(Rows& rows, std::optional<data::Position>& next, Taker take);
@@ -173,7 +198,10 @@ class RowReader {
   uint64_t matched_ = 0;
   uint64_t tombstones_ = 0;
   uint64_t key_tombstones_ = 0;  // of the current key
-  std::pair<uint64_t, size_t> most_tombstones_;
+  std::pair<uint64_t, data::DecoratedKey> most_tombstones_;
+  uint32_t row_limit_ = 0;  // of the present read
+  uint32_t page_partition_rows_ =
+      0;  // The present page has had so many rows of the present partition.
   bool done_ = false;
   uint64_t check_at_ =
       UINT64_MAX;        // With so many rows considered, a large page pauses if the slice is over.
@@ -201,7 +229,8 @@ class RowReader {
   std::optional<Mark> mark_;
   bool ran_out_ = false;  // The taker has had all rows of such a read, and has not stopped.
   bool beyond_isolation_ = false;
-  // The values of the present row's key.
+  // The present row's key.
+  std::string_view clustering_;
   std::vector<std::string> partition_values_;
   std::vector<std::string> clustering_values_;
 };

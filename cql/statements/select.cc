@@ -166,10 +166,11 @@ class SelectAnalysis {
         return ErrorAt(ordering.position, "Unsupported order by relation");
       }
       reversed = against;
-      if (spec_.where.has_partition_in()) spec_.order.columns.push_back(place);
       ++place;
     }
     spec_.reversed = spec_.order.reversed = *reversed;
+    const bool makes_one_row = spec_.selection.has_aggregates() && statement_.group_by.empty();
+    if (spec_.where.has_partition_in() && !makes_one_row) spec_.order.columns = place;
     return absl::OkStatus();
   }
 

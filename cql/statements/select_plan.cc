@@ -45,7 +45,7 @@ absl::StatusOr<bool> FitToStatement(const RowReaderOptions& options, PagingState
   }
   if (options.by_key ? state->key_index >= options.keys.size()
                      : !state->after && state->key_index > 0) {
-    return base::InvalidRequest("the paging state belongs to other values");
+    return base::InvalidRequest("the paging state belongs to other values of the partition key");
   }
   if (options.by_key || !state->after || options.range.Contains(state->after->key.token))
     return true;
@@ -61,14 +61,15 @@ SelectPlan::SelectPlan(Spec spec)
       needs_(NeedsToSelect(spec_.viewed ? *spec_.viewed : *spec_.table)),
       is_ordered_(spec_.where.has_partition_keys() &&
                   data::TransactionalModeOf(*spec_.table) == "full"),
-      projection_(Projection::Of(spec_.selection.PlainColumns())) {
+      projection_(Projection::Of(spec_.selection.PlainColumns())),
+      group_rows_(GroupRowsOf(spec_)) {
   set_result_columns(spec_.selection.ResultColumns());
   key_markers_ = spec_.where.PartitionKeyMarkers();
 }
 
 bool SelectPlan::splits_by_token() const {
   return !spec_.where.has_partition_keys() && !spec_.limit && !spec_.nearest && !makes_groups() &&
-         spec_.order.columns.empty() && !HasOwnReader(*spec_.table);
+         !spec_.order.sorts() && !HasOwnReader(*spec_.table);
 }
 
 // No coroutine: what waits are the reads.
@@ -109,11 +110,12 @@ void SelectPlan::PlanMovingRows(Reading& reading) const {
   if (view == nullptr) return;
   RowReaderOptions& options = reading.reader.options();
   MovingRows::Input input{options, reading.reader.state(), reading.request.services->clock.Now()};
+  if (spec_.order.sorts()) input.start = {};  // Every page reads every partition.
   if (options.per_partition_limit) input.fixed_prefix = 0;
   if (spec_.grouping && !groups_by_value())
     input.fixed_prefix = spec_.grouping->clustering_prefix();
   if (spec_.distinct && makes_groups()) input.fixed_prefix = spec_.table->clustering_size();
-  if (!makes_groups() && spec_.order.columns.empty()) input.output = &reading.out->rows;
+  if (!makes_groups() && !spec_.order.sorts()) input.output = &reading.out->rows;
   reading.moving = MovingRows::For(*view, std::move(input));
   options.moving = reading.moving.get();
 }
@@ -125,10 +127,14 @@ base::Task<absl::Status> SelectPlan::Read(ReadingPtr reading) const {
   options.isolates = options.by_key && !spec_.viewed && !HasOwnReader(*spec_.table) &&
                      !(spec_.distinct && makes_groups()) &&
                      !reading->request.services->faults.Has("page_of_several_reads");
+  PlanGroupRows(*reading);
+  if (spec_.order.sorts()) return ReadSorted(std::move(reading));
   if (!makes_groups()) return ReadRows(std::move(reading));
   if (groups_by_value()) return GroupByValue(std::move(reading));
   data::ScanCommand scan;
-  if (PlanScan(*reading, &scan)) return ScanGroups(std::move(reading), std::move(scan));
+  const bool needs_few_rows = reading->group_rows != GroupRows::kAll && options.filters.empty();
+  if (!needs_few_rows && PlanScan(*reading, &scan))
+    return ScanGroups(std::move(reading), std::move(scan));
   return ReadGroups(std::move(reading));
 }
 
@@ -190,7 +196,7 @@ absl::StatusOr<SelectPlan::ReadingPtr> SelectPlan::Begin(Request& request) const
   RowsResult& rows = request.result.result.emplace<RowsResult>();
   rows.columns = shared_result_columns();
   rows.rows.reserve(kRowsBytesExpected);
-  rows.may_shorten = spec_.order.columns.empty() && !spec_.nearest;
+  rows.may_shorten = !spec_.nearest;
   THOLOS_ASSIGN_OR_RETURN(Evaluation evaluation, spec_.selection.Bind(request));
   auto reading = std::make_unique<Reading>(request, std::move(evaluation), spec_, &rows);
   PagingState& start = reading->reader.state();
@@ -214,8 +220,7 @@ absl::Status SelectPlan::Start(Request& request, PagingState* start) const {
                           Limit(spec_.limit, "LIMIT", request));
   if (makes_one_row()) return absl::OkStatus();
   if (!request.paging_state.empty() && !groups_by_value()) {
-    THOLOS_ASSIGN_OR_RETURN(*start,
-                            DecodePagingState(request.paging_state, PagingSeed(*spec_.table)));
+    THOLOS_ASSIGN_OR_RETURN(*start, DecodePagingState(request.paging_state, paging_seed()));
   }
   if (limit) start->remaining = std::min<uint64_t>(*limit, start->remaining.value_or(*limit));
   return absl::OkStatus();
@@ -290,32 +295,36 @@ void SelectPlan::PlanColumns(Reading& reading) const {
   if (columns.size() < all) options.columns = std::move(columns);
 }
 
+const Projection* SelectPlan::PlanProjection(Reading& reading) const {
+  RowReaderOptions& options = reading.reader.options();
+  options.takes_encoded_rows = projection_.has_value() && options.filters.empty();
+  return options.takes_encoded_rows ? &*projection_ : nullptr;
+}
+
+absl::Status SelectPlan::AppendRow(Reading& reading, const Projection* projection,
+                                   const RowView& view) const {
+  if (projection != nullptr && view.row == nullptr) {
+    projection->AppendRow(view, reading.answer.next());
+    return absl::OkStatus();
+  }
+  reading.evaluation.view = &view;
+  return spec_.selection.AppendRow(reading.evaluation, reading.answer.next());
+}
+
 base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
   PlanFilteredRead(*reading);
   PlanColumns(*reading);
   RowReader& reader = reading->reader;
-  const Projection* const projection =
-      projection_.has_value() && reader.options().filters.empty() ? &*projection_ : nullptr;
-  reader.options().takes_encoded_rows = projection != nullptr;
-  if (projection != nullptr && spec_.order.columns.empty())
-    reader.options().output = &reading->out->rows;
-  Evaluation& evaluation = reading->evaluation;
+  const Projection* const projection = PlanProjection(*reading);
+  if (projection != nullptr) reader.options().output = &reading->out->rows;
+  PlanEstimates(*reading, reader.options().per_partition_limit);
   Answer& answer = reading->answer;
   const QueryLimits& limits = reading->request.services->limits;
   reader.options().rewindable = &answer;
   reader.options().first_bytes = answer.BytesToRead();
-  // What comes first in an order may be read last.
-  std::optional<uint64_t> limit;
-  if (!spec_.order.columns.empty()) limit = std::exchange(reader.state().remaining, std::nullopt);
   absl::Status status;
   const auto take = [&](const RowView& view) {
-    if (projection != nullptr && view.row == nullptr) {
-      projection->AppendRow(view, answer.next());
-    } else {
-      evaluation.view = &view;
-      status = spec_.selection.AppendRow(evaluation, answer.next());
-    }
-    answer.Added(view.clustering);
+    status = AppendRow(*reading, projection, view);
     return !status.ok() || answer.StopsReader(reader.isolates()) ? RowsNext::kStop
                                                                  : RowsNext::kMore;
   };
@@ -347,9 +356,20 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
     THOLOS_CO_RETURN_IF_ERROR((co_await answer.MayGrow()).status());
   if (!exhausted()) SetPagingState(*reading);
   if (reading->moving) reading->moving->Finish();
-  THOLOS_CO_RETURN_IF_ERROR(answer.Finish(limit));
+  NoteRowsRead(*reading);
   Report(*reading);
   co_return absl::OkStatus();
+}
+
+// It takes over the limit per partition, because the groups count, and not the rows.
+Grouper SelectPlan::MakeGrouper(Reading& reading) const {
+  return {{.selection = spec_.selection,
+           .grouping = spec_.grouping,
+           .first_row_only = reading.group_rows != GroupRows::kAll,
+           .per_partition_limit =
+               std::exchange(reading.reader.options().per_partition_limit, std::nullopt)},
+          reading.reader,
+          reading.answer};
 }
 
 base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
@@ -357,17 +377,10 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
   PlanColumns(*reading);
   RowReader& reader = reading->reader;
   Answer& answer = reading->answer;
-  std::optional<uint64_t> limit;
-  if (!spec_.order.columns.empty()) limit = std::exchange(reader.state().remaining, std::nullopt);
-  // The groups count, not the rows.
-  Grouper grouper(
-      {.selection = spec_.selection,
-       .grouping = spec_.grouping,
-       .distinct = spec_.distinct,
-       .per_partition_limit = std::exchange(reader.options().per_partition_limit, std::nullopt)},
-      reader, answer);
+  PlanEstimates(*reading, reader.options().per_partition_limit);
+  Grouper grouper = MakeGrouper(*reading);
   THOLOS_CO_RETURN_IF_ERROR(grouper.Start(std::move(reading->evaluation), reading->request));
-  if (spec_.grouping) {
+  if (spec_.grouping || reading->group_rows != GroupRows::kAll) {
     reader.options().rewindable = &grouper;
     reader.options().first_bytes = answer.BytesToRead();
   }
@@ -375,7 +388,12 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
   bool stopped = false;
   while (!reader.done() && !stopped) {
     THOLOS_CO_RETURN_IF_ERROR(answer.HoldRows());
-    absl::StatusOr<bool> more = co_await reader.Read(kPageRowsDefault, take);
+    // The first row of one more group ends the last one.
+    uint64_t groups = kPageRowsDefault;
+    if (spec_.grouping)
+      groups = std::min({groups, uint64_t{answer.RowsWanted()} + 1,
+                         reader.state().remaining.value_or(groups) + 1});
+    absl::StatusOr<bool> more = co_await reader.Read(static_cast<uint32_t>(groups), take);
     if (!more.ok()) co_return more.status();
     if (!grouper.status().ok()) co_return grouper.status();
     stopped = LimitReached(reader);
@@ -385,14 +403,28 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
     }
   }
   if (!stopped) THOLOS_CO_RETURN_IF_ERROR(grouper.Finish());
-  if (stopped && !LimitReached(reader) && !reader.done()) SetPagingState(*reading);
-  THOLOS_CO_RETURN_IF_ERROR(answer.Finish(limit));
+  if (stopped && !LimitReached(reader) && !reader.done()) {
+    if (reading->group_rows == GroupRows::kLast) {
+      // A position inside a partition would be misread in the statement's own order.
+      THOLOS_CO_ASSIGN_OR_RETURN(std::string key,
+                                 data::EncodePartitionKey(*spec_.table, grouper.partition()));
+      reader.state().after = data::Position{data::DecoratedKey::Of(std::move(key))};
+    }
+    SetPagingState(*reading);
+  }
+  NoteRowsRead(*reading);
   Report(*reading);
   co_return absl::OkStatus();
 }
 
+// A position in a sorted result means something else to a statement with another order.
+uint64_t SelectPlan::paging_seed() const {
+  const ResultOrder& order = spec_.order;
+  return PagingSeed(*spec_.table) + (2 * order.columns) + (order.sorts() && order.reversed ? 1 : 0);
+}
+
 void SelectPlan::SetPagingState(Reading& reading) const {
-  reading.out->paging_state = EncodePagingState(reading.reader.state(), PagingSeed(*spec_.table));
+  reading.out->paging_state = EncodePagingState(reading.reader.state(), paging_seed());
 }
 
 }  // namespace tholos::cql

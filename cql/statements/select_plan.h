@@ -1,6 +1,7 @@
 // SELECT, ready to run: rows, or groups of rows, as an answer takes them (answer.h).
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 
 namespace tholos::cql {
 
+class Grouper;
 class ValueGroups;
 struct WatchedRows;
 
@@ -63,6 +65,10 @@ class SelectPlan final : public Plan {
   // One row over everything: there are no pages of it.
   bool makes_one_row() const { return !spec_.grouping && spec_.selection.has_aggregates(); }
 
+  // select_limits.cc. Which rows of a partition decide the result of a statement that makes groups.
+  enum class GroupRows : uint8_t { kAll, kFirst, kLast };
+  static GroupRows GroupRowsOf(const Spec& spec);
+
   // One execution under way.
   struct Reading {
     Reading(Request& for_request, Evaluation with, const Spec& spec, RowsResult* result)
@@ -77,6 +83,8 @@ class SelectPlan final : public Plan {
     Evaluation evaluation;
     Answer answer;
     RowsResult* out;
+    GroupRows group_rows =
+        GroupRows::kAll;  // With kLast, the reader goes against the statement's order.
   };
   using ReadingPtr = std::unique_ptr<Reading>;
 
@@ -98,6 +106,19 @@ class SelectPlan final : public Plan {
   base::Task<absl::Status> ReadRows(ReadingPtr reading) const;
   base::Task<absl::Status> ReadNearest(ReadingPtr reading) const;
   base::Task<absl::Status> ReadGroups(ReadingPtr reading) const;
+  // Returns null unless the statement's rows can be written from their encoded form.
+  const Projection* PlanProjection(Reading& reading) const;
+  absl::Status AppendRow(Reading& reading, const Projection* projection, const RowView& view) const;
+  Grouper MakeGrouper(Reading& reading) const;
+  // select_sorted.cc.
+  class SortedRead;
+  base::Task<absl::Status> ReadSorted(ReadingPtr reading) const;
+  // select_limits.cc.
+  void PlanGroupRows(Reading& reading) const;
+  // Sets the reader's estimates. At most `results_each` rows or groups of a partition are wanted.
+  void PlanEstimates(Reading& reading, std::optional<uint64_t> results_each) const;
+  // After a page, for the estimates of later ones.
+  void NoteRowsRead(Reading& reading) const;
   // select_scan.cc. PlanScan returns false if replicas cannot compute this execution.
   bool PlanScan(Reading& reading, data::ScanCommand* command) const;
   base::Task<absl::Status> ScanGroups(ReadingPtr reading, data::ScanCommand command) const;
@@ -112,6 +133,7 @@ class SelectPlan final : public Plan {
   base::Task<absl::Status> GroupByValue(ReadingPtr reading) const;
   base::Task<absl::Status> ReadValueGroups(Reading& reading, ValueGroups* groups) const;
   absl::Status SetGroupPagingState(Reading& reading, const GroupPagingState& state) const;
+  uint64_t paging_seed() const;
   void SetPagingState(Reading& reading) const;
   // select_report.cc. Adds the warnings and the last trace step of a finished page.
   void Report(Reading& reading) const;
@@ -120,6 +142,9 @@ class SelectPlan final : public Plan {
   const auth::Needs needs_;
   const bool is_ordered_;
   const std::optional<Projection> projection_;
+  const GroupRows group_rows_;
+  // Recent executions have read so many rows for each matching row or group. It decides only the sizes of reads.
+  mutable std::atomic<uint32_t> rows_per_result_ = 3;
 };
 
 }  // namespace tholos::cql

@@ -23,7 +23,7 @@ std::string WhereTombstonesAre(RowReader& reader) {
   const RowReaderOptions& options = reader.options();
   if (options.by_key)
     return "; most are in the partition " +
-           ShownPartition(*options.table, options.keys[reader.key_of_most_tombstones()]);
+           ShownPartition(*options.table, reader.key_of_most_tombstones());
   const std::optional<data::Position>& end = reader.state().after;
   return end.has_value() ? base::StrCat("; it scanned up to token ", end->key.token) : "";
 }

@@ -207,7 +207,6 @@ absl::Status SelectPlan::AppendScanGroup(Reading& reading, const data::ScanGroup
   }
   THOLOS_RETURN_IF_ERROR(
       AppendScanRow(spec_.selection, group, view, reading.evaluation, reading.answer.next()));
-  reading.answer.Added(nullptr);
   PagingState& state = reading.reader.state();
   state.after = data::Position{group.key, std::nullopt};
   state.partition_rows = 0;

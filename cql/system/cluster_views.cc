@@ -12,8 +12,9 @@ namespace {
 
 // An empty name stands for several tables or keyspaces, and needs the permission on all of them.
 auth::Needs NeedsToSee(const RowCollector::Fields& row, const auth::Identity& who) {
-  if (row.contains("cancellable") && row.at("role") != who.role)
-    return {.superusers_only = "It is a statement of another role"};
+  if (row.contains("cancellable"))
+    return {.superusers_only =
+                row.at("role") == who.role ? "" : "It is a statement of another role"};
   // The error of a job may quote the keys of any table.
   if (row.contains("last_error_at"))
     return auth::To(auth::Permission::kSelect, auth::Resource::AllKeyspaces());
@@ -110,9 +111,11 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"cancellable", "boolean"},
                        {"client", "text"},
                        {"cpu_ms", "double"},
+                       {"keyspace_name", "text"},
                        {"node", "text"},
                        {"query", "text"},
-                       {"role", "text"}},
+                       {"role", "text"},
+                       {"table_name", "text"}},
                       "the statements that are running now"),
       MakeSystemTable("system_views", "hot_partitions", Readers::kEveryRole,
                       {.partition = 2, .clustering = 1},
@@ -170,6 +173,7 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                       {.partition = 1, .clustering = 0},
                       {{"host_id", "text"},
                        {"address", "text"},
+                       {"client_address", "text"},
                        {"datacenter", "text"},
                        {"disk_bytes", "bigint"},
                        {"disk_free_bytes", "bigint"},
@@ -182,12 +186,14 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"responded", "boolean"},
                        {"restoring", "boolean"},
                        {"ring_change", "text"},
+                       {"sickness", "text"},
                        {"state", "text"},
                        {"streamed_bytes", "bigint"},
                        {"tokens", "frozen<list<text>>"},
                        {"up", "boolean"},
                        {"uptime_seconds", "bigint"},
-                       {"waits_for", "text"}},
+                       {"waits_for", "text"},
+                       {"withdrawn", "boolean"}},
                       "the members of the cluster"),
       MakeSystemTable("system_views", "table_status", Readers::kEveryRole,
                       {.partition = 1, .clustering = 1},
@@ -201,6 +207,7 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"repair_horizon", "timestamp"},
                        {"repair_overdue", "boolean"},
                        {"replicated", "boolean"},
+                       {"rows_estimate", "bigint"},
                        {"sstables", "bigint"},
                        {"tombstones", "bigint"}},
                       "size and upkeep of each table"),

@@ -9,6 +9,7 @@
 #include "data/codec.h"
 #include "data/codec_flags.h"
 #include "data/counter.h"
+#include "data/encoded_row.h"
 #include "data/scan/body_reader.h"
 #include "data/scan/group_key.h"
 #include "data/scan/partial.h"
@@ -85,11 +86,34 @@ void ScanAggregator::BeginPartition(const DecoratedKey& key, const std::optional
   return true;
 }
 
+// As ParseBody, for a row whose cells have paths. It steps over the elements of collections.
+bool ScanAggregator::ParseBodyWithCollections(std::string_view body) {
+  RowWalk walk(body);
+  const int64_t now = command_.now_seconds;
+  if ((walk.flags() & kRowDeletion) != 0 || now >= walk.expires_at()) return false;
+  for (Slot& slot : slots_) {
+    if (slot.column.type.id() == TypeId::kCounter) return false;
+    slot.present = false;
+  }
+  for (EncodedCell cell{}; walk.Next(&cell);) {
+    if (!cell.LiveAt(now)) return false;
+    if (!cell.path.empty()) {
+      walk.SkipElements();
+    } else if (!SetValue(cell.column, cell.value)) {
+      return false;
+    }
+  }
+  if (!walk.ok() || walk.position() != body.end()) return false;
+  complex_deletions_ += walk.complex_deletion_count();
+  return true;
+}
+
 // Fills the slots. True if the row is live, and so is each cell that was parsed.
 [[gnu::always_inline]] inline bool ScanAggregator::ParseBody(std::string_view body,
                                                              const Deletion& covering) {
   const uint8_t flags = body.empty() ? 0 : static_cast<uint8_t>(body[0]);
-  if (flags == 0 || (flags & ~(kLiveness | kLivenessExpires | kCells)) != 0) return false;
+  if (flags == 0 || (flags & ~(kLiveness | kLivenessExpires | kCells)) != 0) [[unlikely]]
+    return (flags & kPaths) != 0 && covering.live() && ParseBodyWithCollections(body);
   if (columns_end_ == 0 && (flags & ~kCells) == kLiveness && covering.live()) return true;
   BodyReader in(body.substr(1));
   const int64_t now = command_.now_seconds;
@@ -215,6 +239,9 @@ ScanAggregator::Partials* ScanAggregator::FindValueGroup() {
 
 bool ScanAggregator::CollectEncoded(std::string_view clustering, std::string_view body,
                                     const Deletion& covering) {
+  if ((body[0] & kPaths) != 0 &&
+      KeepColumns(command_.projection, command_.now_seconds, body, &reduced_))
+    body = reduced_;
   base::Reader in(body);
   if (!DecodeRowBody(&in, &decoded_).ok() || !in.AtEnd()) return false;
   ApplyDeletion(&decoded_, covering);  // ParseBody may not have seen all cells.

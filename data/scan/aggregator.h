@@ -21,10 +21,12 @@ class ScanAggregator {
   // The arguments stay valid until the partition's last row has been added.
   void BeginPartition(const DecoratedKey& key, const std::optional<Row>& static_row);
   // Takes a canonical row body (codec.h) without decoding it. Returns false, having done nothing, if
-  // the row has a tombstone, an expired value or a collection, is malformed, or `covering` shadows a
-  // part of it. Such a row must be decoded and given to AddRow. Unless the command wants a digest, the
-  // cells behind the last column that it names are not checked.
+  // the row has a tombstone other than a collection's, an expired value or a counter that the command
+  // names, is malformed, or `covering` may shadow a part of it. Such a row must be decoded and given to
+  // AddRow. Unless the command wants a digest, the cells behind the last column that it names are not checked.
   bool TryAddEncoded(std::string_view clustering, std::string_view body, const Deletion& covering);
+  // The tombstones of collections in the rows that TryAddEncoded has taken.
+  uint64_t complex_deletions() const { return complex_deletions_; }
   // Nothing in `row` is shadowed. Dead rows are ignored. kDataLoss for a malformed counter.
   absl::Status AddRow(std::string_view clustering, const Row& row);
   // A partition that has a live static cell and no live row counts as a row of nulls.
@@ -60,6 +62,7 @@ class ScanAggregator {
   const Slot* SlotOf(const ScanColumn& column);
   bool SetValue(uint64_t column, std::string_view value);
   bool ParseBody(std::string_view body, const Deletion& covering);
+  bool ParseBodyWithCollections(std::string_view body);
   bool PassesFilters() const;
   void Accumulate();
   Partials* OpenGroup();
@@ -89,6 +92,8 @@ class ScanAggregator {
   uint64_t bytes_ = 0;  // Of the groups or partitions.
   bool too_large_ = false;
   std::string value_key_;
+  uint64_t complex_deletions_ = 0;
+  std::string reduced_;
   Row decoded_;
 };
 

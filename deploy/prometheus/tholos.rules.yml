@@ -111,9 +111,33 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The disk of {{ $labels.instance }} hangs or has failed"
+          summary: "The disk of {{ $labels.instance }} hangs, has failed or rejects writes"
           description: "Check the disk, and stop no other node meanwhile. The node returns by itself if the disk does."
           runbook: docs/runbooks/sick-disk.md
+      - alert: TholosConnectionsRefused
+        expr: increase(tholos_refused_connections_total[3m]) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses new connections of clients"
+          description: "Find the client that holds too many, or raise the node's limit of open files."
+          runbook: docs/runbooks/requests-fail.md#refused-connections
+      - alert: TholosRingChangeStuck
+        expr: max by (job, namespace) (tholos_ring_waiting_nodes) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A change of the ring has waited for half an hour"
+          description: "`tholos tasks` says what it waits for, and how to go on."
+          runbook: docs/runbooks/ring-change-stuck.md
+      - alert: TholosRemovalDue
+        expr: max by (job, namespace) (tholos_ring_removals_due) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "A dead node is going to be removed (remove_dead_after)"
+          description: "`tholos doctor` says when. If the node is to come back, start it, or run `tholos can-stop NODE --reserve --for SECONDS`."
+          runbook: docs/runbooks/dead-node.md#unattended-removal
       - alert: TholosDataCorrupt
         expr: sum by (instance) (increase(tholos_storage_corrupt_reads_total[1h])) > 0
         labels: {severity: page}

@@ -25,7 +25,8 @@ constexpr std::string_view kOfMonitors =
 constexpr std::string_view kOfOperators =
     "Flush Compact Cleanup Snapshot RemoveSnapshot SnapshotCluster CancelBackupJobs RepairNeed "
     "RepairRange SetRepair Scrub HoldUpgrade FinalizeUpgrade ChangeRing SetAutoCompaction "
-    "SetNativeServer SetTraceProbability SetLogLevel SetSettings Drain Reencrypt";
+    "SetNativeServer SetTraceProbability SetLogLevel SetSettings Drain Reencrypt "
+    "ReserveStop ReleaseStop";
 // A restore brings deleted rows back, a purge names rows, and a take-over can undo a REVOKE.
 constexpr std::string_view kOfSuperusers =
     "Restore Purge ListPurges TakeOverMetadataLog OpenLogins ExportKeys AllowPlainNodes";

@@ -140,6 +140,11 @@ class AdminService {
     Add<pb::GetStopCheckRequest, pb::StopCheck>([this](auto& request, auto& response) {
       return FillStopCheck(deps_.node.health(), request, response);
     });
+    Add<pb::ReserveStopRequest, pb::StopCheck>([this](auto& request, auto& response) {
+      return RunReserveStop(deps_.node.health(), request, response);
+    });
+    Add<pb::ReleaseStopRequest, pb::ReleaseStopResponse>(
+        [this](auto&, auto&) { return deps_.node.health().leases.Release(); });
     Add<pb::GetUpgradeRequest, pb::Upgrade>(
         [this](auto&, auto& response) { return FillUpgrade(deps_.node.health(), response); });
     Add<pb::HoldUpgradeRequest, pb::Upgrade>(
@@ -344,6 +349,7 @@ class AdminService {
       node->set_restoring(peer.restoring);
       node->set_sickness(peer.health.Describe());
       node->set_withdrawn(peer.health.withdrawn);
+      FillRestartState(deps_.node.health(), peer.info.id, *node);
       node->set_state(std::string(StateOf(*deps_.node.metadata().metadata(), peer.info)));
       node->set_load_bytes(peer.load_bytes);
       if (const auto disk = cluster::DiskNotice::Of(deps_.node.gossip(), peer.info.id)) {

@@ -208,6 +208,9 @@ class CallContext {
            bytes_by_key_[key % kAccounts].load(std::memory_order_relaxed) >
                options_.request_bytes_max / 32;
   }
+  // What the health service says of tholos.v1.Tholos.
+  bool is_ready() const { return is_ready_.load(std::memory_order_relaxed); }
+  void set_ready(bool is_ready) { is_ready_ = is_ready; }
   // Why Admit refused.
   absl::Status Refusal() const {
     if (draining_.load(std::memory_order_relaxed))
@@ -216,7 +219,7 @@ class CallContext {
       return base::WithCause(
           base::ErrorCause::kStopping,
           base::Overloaded(
-              "the node has withdrawn, because its disk hung or failed: use another one"));
+              "the node has withdrawn, because its disk could not store writes: use another one"));
     return base::Overloaded("too many bytes of requests and responses in progress");
   }
 
@@ -274,6 +277,7 @@ class CallContext {
   std::atomic<int64_t> unfinished_bytes_{0};  // of pages that are being read
   std::array<std::atomic<int64_t>, kAccounts> bytes_by_key_ = {};
   std::atomic<bool> draining_{false};
+  std::atomic<bool> is_ready_ = true;
 };
 
 }  // namespace tholos::node

@@ -4,12 +4,27 @@
 #include "base/status_macros.h"
 #include "node/grpc/client_connection.h"
 #include "node/grpc/status.h"
+#include "proto/session_shards.h"
 
 namespace tholos::node {
 namespace {
 
 // A token is taken for at most this long after it has expired.
 constexpr absl::Duration kLoginReuse = absl::Seconds(1);
+constexpr absl::Duration kNoticePeriod = absl::Seconds(1);
+constexpr size_t kAnnouncedResponseBytes = 64 << 10;
+// By then a node that stops has gone, and most clients have moved.
+constexpr int kTicksOfUnreadySession = 2;
+
+rpc::GrpcMessage NoticeMessage(bool leave, bool large_response) {
+  static_assert(
+      int{v1::SessionResponse::kNoticeFieldNumber} == v1::WatchResponse::kNoticeFieldNumber &&
+      int{v1::SessionResponse::kNoticeFieldNumber} == v1::WatchManyResponse::kNoticeFieldNumber);
+  v1::SessionResponse response;
+  response.mutable_notice()->set_leave(leave);
+  response.mutable_notice()->set_large_response(large_response);
+  return rpc::MakeGrpcMessage(response.SerializeAsString());
+}
 
 }  // namespace
 
@@ -20,7 +35,8 @@ ClientCall::ClientCall(const CallStart& start)
       live_calls_(start.connection.live_calls()),
       credentials_(start.credentials),
       ends_at_(start.ends_at),
-      wants_cluster_id_(start.wants_cluster_id) {
+      wants_cluster_id_(start.wants_cluster_id),
+      wants_notices_(start.headers.Find(kNoticesHeader).has_value()) {
   live_calls_.fetch_add(1, std::memory_order_relaxed);
   set_message_bytes_max(kMessageBytesMax);
 }
@@ -34,6 +50,7 @@ ClientCall* ClientCall::Open(std::shared_ptr<ClientCall> call) {
 }
 
 void ClientCall::OnClosed(absl::Status /*why*/) {
+  next_notice_.Cancel();
   HoldForStranger(0);
   GiveWindowBack();
   THOLOS_CHECK(arriving_.all == 0);
@@ -49,6 +66,26 @@ void ClientCall::SendMetadata(std::vector<rpc::GrpcHeader> metadata) {
         {std::string(kClusterHeader), rpc::EncodeBinaryHeader(context_.logins().cluster_id())});
   }
   if (!metadata.empty()) SendHeaders(metadata);
+}
+
+void ClientCall::StartNotices() {
+  if (!wants_notices_ || !is_open()) return;
+  SendMetadata();
+  SendNotice();
+}
+
+void ClientCall::SendNotice() {
+  next_notice_.Start(context_.Now() + kNoticePeriod, [this] { SendNotice(); });
+  if (idle()) Send(NoticeMessage(should_leave(), /*large_response=*/false));
+}
+
+void ClientCall::Respond(std::string response) {
+  rpc::GrpcMessage message = rpc::MakeGrpcMessage(std::move(response));
+  if (next_notice_.pending() && message.bytes() > kAnnouncedResponseBytes) {
+    const rpc::GrpcMessage notice = NoticeMessage(should_leave(), /*large_response=*/true);
+    message.head = base::StrCat(notice.head, notice.body, message.head);
+  }
+  Send(std::move(message));
 }
 
 void ClientCall::End(const absl::Status& status) {
@@ -163,6 +200,11 @@ void ClientCall::CheckTimeouts(base::MonotonicTime now) {
     RefuseInput();
     return Abort(base::Overloaded("the request has stopped arriving"));
   }
+  // A client that gets notices ends its session itself, so that no call is lost on its way.
+  ticks_not_ready_ =
+      traits_.is_shared && !wants_notices_ && should_leave() ? ticks_not_ready_ + 1 : 0;
+  if (ticks_not_ready_ == kTicksOfUnreadySession)
+    return Abort(absl::UnavailableError("the node is not ready: use another one"));
   if (now < ends_at_) return;
   if (awaits_reader()) return Reset();
   End(absl::DeadlineExceededError("the call's deadline has passed"));

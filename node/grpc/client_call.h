@@ -80,6 +80,10 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   void CountRequests(int64_t count) const;
   // Sends the response's headers if they are needed or `metadata` has any. It precedes the first message.
   void SendMetadata(std::vector<rpc::GrpcHeader> metadata = {});
+  // If the client has asked for them (v1::Notice), they go out whenever the call is idle. So it must check idle() before it responds.
+  void StartNotices();
+  // REQUIRES: idle().
+  void Respond(std::string response);
   void End(const absl::Status& status);
   // On a stranger's connection, charges a message that the call keeps until its client reads. This may abort the call.
   void HoldForStranger(size_t bytes);
@@ -118,6 +122,8 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   // Returns false if it has refused the call.
   bool Charge();
   void GiveWindowBack();
+  void SendNotice();
+  bool should_leave() const { return !context_.is_ready() && !claim().is_local_socket; }
   void OnMalformed(absl::Status why) final { Abort(why); }
   void OnClosed(absl::Status why) final;
   base::Task<absl::StatusOr<std::shared_ptr<const Login>>> LogInAtHome();
@@ -131,6 +137,9 @@ class ClientCall : public rpc::GrpcCall, public std::enable_shared_from_this<Cli
   const base::Deadline ends_at_;
   std::atomic<bool> gone_ = false;
   bool wants_cluster_id_;
+  const bool wants_notices_;
+  int ticks_not_ready_ = 0;
+  base::Timer next_notice_;  // It is pending from StartNotices until the stream has closed.
   bool has_tried_login_ = false;
   bool logs_in_to_read_on_ = false;
   bool has_large_window_ = false;

@@ -1,5 +1,6 @@
 #include "node/grpc/client_connection.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -108,6 +109,15 @@ void ClientConnection::NoteLogin(const Login& login) {
   if (shown_role_ != login.caller.who.role) shown_->SetRole(shown_role_ = login.caller.who.role);
 }
 
+absl::Duration ClientConnection::AgeMax() const {
+  const absl::Duration set = port_.context().options().connection_age_max;
+  // Connections that began together must not end together.
+  const double spread = 0.9 + ((peer_.port % 21) / 100.0);
+  return std::min(
+      is_stranger_ ? kStrangerTime : absl::InfiniteDuration(),
+      set == absl::ZeroDuration() || is_local_socket_ ? absl::InfiniteDuration() : set * spread);
+}
+
 void ClientConnection::OnTick() {
   age_ += rpc::GrpcSocket::kTick;
   rpc::GrpcSession& session = socket_->session();
@@ -115,11 +125,12 @@ void ClientConnection::OnTick() {
       (is_stranger_ && age_ >= kStrangerTime + kStrangerGrace))
     return Close();
   // Calls that are on their way at the announcement are still served.
-  if (is_stranger_ && age_ == kStrangerTime) {
+  if (announced_at_.has_value()) {
+    if (age_ == *announced_at_ + rpc::GrpcSocket::kTick) SendAway();
+  } else if (session.established() && age_ >= AgeMax()) {
+    announced_at_ = age_;
     session.AnnounceGoAway();
     socket_->Flush();
-  } else if (is_stranger_ && age_ == kStrangerTime + rpc::GrpcSocket::kTick) {
-    SendAway();
   }
   const base::MonotonicTime now = loop_.clock().Now();
   for (rpc::GrpcCall* call : session.calls()) static_cast<ClientCall*>(call)->CheckTimeouts(now);

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cql/clients.h"
@@ -41,6 +42,12 @@ class ClientConnection final : private rpc::GrpcSocket::Owner {
   void NoteLogin(const Login& login);
   // The same for a call that has logged in by itself. The connection stays unlisted.
   void Trust();
+  // The last login of a session that had a kLoginKeyHeader. A proxy may share the connection, so the password alone must not match.
+  struct LastingLogin {
+    std::string secret;  // the key and the credentials
+    std::shared_ptr<const Login> login;
+  };
+  LastingLogin& lasting_login() { return lasting_login_; }
   void CountRequests(int64_t count) const {
     if (shown_ != nullptr) shown_->CountRequest(count);
   }
@@ -50,6 +57,7 @@ class ClientConnection final : private rpc::GrpcSocket::Owner {
   void OnTick() override;
   void OnClosed(absl::Status why) override;
   absl::Status UseCredentials(std::string_view authorization, std::string_view cluster);
+  absl::Duration AgeMax() const;
 
   ClientPort& port_;
   const int shard_;
@@ -59,10 +67,12 @@ class ClientConnection final : private rpc::GrpcSocket::Owner {
   const std::shared_ptr<rpc::GrpcSocket> socket_;
   const base::Endpoint peer_;
   std::shared_ptr<Credentials> credentials_;  // of the last call
+  LastingLogin lasting_login_;
   std::string user_agent_;
   std::shared_ptr<cql::ConnectedClient> shown_;  // from the first login on
   std::string shown_role_;
   absl::Duration age_;
+  std::optional<absl::Duration> announced_at_;  // the age at its first GOAWAY
   int next_shard_ = shard_;
 };
 

@@ -1,6 +1,7 @@
 #include "node/grpc/client_port.h"
 
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
@@ -38,7 +39,7 @@ void ClientPort::Listen(std::vector<int> sockets, Kind kind) {
     for (const int socket : sockets) {
       listeners_.push_back(std::make_unique<rpc::Listener>(
           socket, [this, kind](int fd) { Accept(fd, kind); },
-          kind == Kind::kTcp ? kClientReserveParts : 0));
+          /*reserve_parts=*/0));
     }
   });
 }
@@ -46,6 +47,11 @@ void ClientPort::Listen(std::vector<int> sockets, Kind kind) {
 void ClientPort::Accept(int fd, Kind kind) {
   const int on = 1;
   if (kind == Kind::kTcp) {
+    if (IsReservedDescriptor(fd)) {
+      context_.failures().NoteRefusedConnection();
+      close(fd);
+      return;
+    }
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     ++tcp_connections_;
   }

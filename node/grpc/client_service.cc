@@ -39,13 +39,15 @@ void AddClientService(ClientPort& port) {
   port.Add(service + "Session", StartSession);
   AddStreamMethod(port, service + "Query", {.serve = ServeQuery, .shard = kNext});
   AddStreamMethod(port, service + "GetTopology", {.serve = ServeTopology, .shard = kFirst});
-  AddStreamMethod(port, service + "Watch",
-                  {.serve = ServeWatch, .shard = kNext, .may_pause_reading = true});
+  AddStreamMethod(
+      port, service + "Watch",
+      {.serve = ServeWatch, .shard = kNext, .may_pause_reading = true, .has_notices = true});
   AddStreamMethod(port, service + "WatchMany",
                   {.serve = ServeWatchMany,
                    .shard = kNext,
                    .has_one_request = false,
-                   .may_pause_reading = true});
+                   .may_pause_reading = true,
+                   .has_notices = true});
 }
 
 }  // namespace tholos::node

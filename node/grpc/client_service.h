@@ -30,6 +30,8 @@ struct ClientServiceOptions {
   int64_t session_answer_bytes_max = 8 << 20;
   // A call whose client takes no answer for so long is cancelled.
   absl::Duration stall_timeout = absl::Seconds(30);
+  // An older connection gets GOAWAY, and ends with its last call. Zero: never.
+  absl::Duration connection_age_max = absl::ZeroDuration();
   // Calls of one session being worked on; beyond it the session starts no further one.
   int session_calls_max = 4096;
   // Calls that a shard works on side by side; the others wait (call_line.h).

@@ -9,6 +9,7 @@
 #include "node/health/health.h"
 #include "node/health/stop_check.h"
 #include "node/metadata_queries.h"
+#include "ring/features.h"
 
 namespace tholos::node {
 namespace {
@@ -54,6 +55,11 @@ absl::StatusOr<std::set<coordinator::ConsistencyLevel>> LevelsToCheck(
   return levels;
 }
 
+bool IsPlanned(const Health& health, const ring::NodeId& id) {
+  const auto& planned = health.context.node.metadata().metadata()->stop_lease.planned;
+  return planned.contains(id) && planned.at(id) >= health.context.GenerationOf(id);
+}
+
 }  // namespace
 
 base::Task<void> FillReadiness(Health& health, v1::GetStatusResponse& response) {
@@ -84,6 +90,8 @@ base::Task<absl::Status> FillStopCheck(Health& health, const v1::GetStopCheckReq
   std::ranges::sort(peers, {}, [](const PeerView& peer) { return peer.info.internode.ToString(); });
   for (const PeerView& peer : peers) {
     if (stopping.contains(peer.info.id)) response.add_nodes(peer.info.internode.ToString());
+    if (node.metadata().metadata()->stop_lease.nodes.contains(peer.info.id))
+      response.add_reserved(peer.info.internode.ToString());
     if (const auto why = check.cannot_start.find(peer.info.id); why != check.cannot_start.end()) {
       v1::StopCheck::Unavailable* failing = response.add_cannot_start();
       failing->set_address(peer.info.internode.ToString());
@@ -107,6 +115,54 @@ base::Task<absl::Status> FillStopCheck(Health& health, const v1::GetStopCheckReq
   response.set_can_stop(response.losses().empty() && !check.loses_majority &&
                         check.cannot_start.empty());
   co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> RunReserveStop(Health& health, const v1::ReserveStopRequest& request,
+                                        v1::StopCheck& response) {
+  constexpr uint32_t kLeaseSecondsMax = 7 * 24 * 3600;
+  if (request.seconds() == 0 || request.seconds() > kLeaseSecondsMax)
+    co_return base::InvalidRequest(
+        base::StrCat("a stop is reserved for 1 to ", kLeaseSecondsMax, " seconds"));
+  ClusterMember& node = health.context.node;
+  const cluster::Metadata::Ptr before = node.metadata().metadata();
+  if (!feature::kStopLease.IsOnAt(before->FormatLevel()))
+    co_return absl::FailedPreconditionError(
+        "a stop can be reserved only once the upgrade from 0.6 is final (`tholos upgrade`). Until "
+        "then, restart one node at a time by hand, after `tholos can-stop --wait`");
+  cluster::StopLease lease{.epoch = before->stop_lease.epoch,
+                           .seconds = request.seconds(),
+                           .restarts = request.restart()};
+  // What an earlier restart has not reached stays planned.
+  for (const auto& [id, member] : before->members) {
+    if (IsPlanned(health, id)) lease.planned[id] = before->stop_lease.planned.at(id);
+    if (request.restart() && request.planned().contains(id.ToString()))
+      lease.planned[id] = request.planned().at(id.ToString());
+  }
+  bool has_restarted = false;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto stopping, NodesToStop(node, request.check()));
+  for (const ring::NodeId& id : stopping) {
+    const int64_t generation = lease.nodes[id] = health.context.GenerationOf(id);
+    has_restarted |=
+        request.restart() && lease.planned.contains(id) && lease.planned.at(id) != generation;
+  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await FillStopCheck(health, request.check(), response));
+  const bool may_stop =
+      response.can_stop() ||
+      (request.allow_outage() && response.unavailable().empty() && response.cannot_start().empty());
+  if (!may_stop || has_restarted || !before->stop_lease.nodes.empty()) co_return absl::OkStatus();
+  for (const ring::NodeId& id : stopping) {
+    if (request.restart()) THOLOS_CO_RETURN_IF_ERROR(co_await health.leases.CheckRestart(id));
+  }
+  const absl::Status taken = co_await health.leases.Take(std::move(lease));
+  response.set_granted(taken.ok());
+  co_return absl::IsAborted(taken) ? absl::OkStatus() : taken;
+}
+
+void FillRestartState(const Health& health, const ring::NodeId& id, v1::NodeStatus& status) {
+  const cluster::StopLease& lease = health.context.node.metadata().metadata()->stop_lease;
+  status.set_generation(health.context.GenerationOf(id));
+  status.set_stop_reserved(lease.nodes.contains(id));
+  status.set_restart_planned(IsPlanned(health, id));
 }
 
 base::Task<absl::Status> FillUpgrade(Health& health, v1::Upgrade& response) {

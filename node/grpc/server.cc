@@ -77,7 +77,7 @@ class ClientServer::Impl {
 
   void ReportHealthy(bool healthy) {
     const std::lock_guard lock(health_mutex_);
-    health_.Report(healthy ? best_state_ : std::max(best_state_, HealthService::State::kAdminOnly));
+    Report(healthy ? best_state_ : std::max(best_state_, HealthService::State::kAdminOnly));
   }
 
  private:
@@ -91,7 +91,12 @@ class ClientServer::Impl {
   // The server never reports a better state again.
   void Limit(HealthService::State state) {
     const std::lock_guard lock(health_mutex_);
-    health_.Report(best_state_ = std::max(best_state_, state));
+    Report(best_state_ = std::max(best_state_, state));
+  }
+
+  void Report(HealthService::State state) {
+    context_.set_ready(state == HealthService::State::kServing);
+    health_.Report(state);
   }
 
   void StopClients() {

@@ -61,6 +61,15 @@ struct Answers {
   int64_t bytes = 0;
 };
 
+// Empty: the session takes over no login, and leaves none.
+std::string LoginSecretOf(const CallStart& start) {
+  constexpr size_t kKeyBytesMin = 16;
+  const std::string_view key = start.headers.Get(kLoginKeyHeader);
+  if (key.size() < kKeyBytesMin) return "";
+  return base::StrCat(key, "\n", start.credentials->cluster_header, "\n",
+                      start.credentials->claim.authorization);
+}
+
 int ShardOfSession(const CallStart& start) {
   // A client may ask for a shard that the node had before a restart.
   const std::string_view text = start.headers.Get(kShardHeader);
@@ -77,7 +86,10 @@ int ShardOfSession(const CallStart& start) {
 class SessionCall final : public ClientCall {
  public:
   explicit SessionCall(const CallStart& start)
-      : ClientCall(start), shard_(ShardOfSession(start)), worker_(context_.shard(shard_)) {
+      : ClientCall(start),
+        shard_(ShardOfSession(start)),
+        worker_(context_.shard(shard_)),
+        login_secret_(LoginSecretOf(start)) {
     traits_.is_shared = true;
   }
 
@@ -104,6 +116,7 @@ class SessionCall final : public ClientCall {
     SendMetadata({{kShardHeader, base::StrCat(shard_)},
                   {kShardCountHeader, base::StrCat(context_.shard_count())},
                   {kShardingBitsHeader, base::StrCat(context_.sharding_bits())}});
+    StartNotices();
   }
 
   bool OnMessage(std::string_view bytes) override {
@@ -135,7 +148,7 @@ class SessionCall final : public ClientCall {
     sending_ = std::move(ready_.front());
     ready_.pop_front();
     CountRequests(sending_.count);
-    Send(rpc::MakeGrpcMessage(std::move(sending_.encoded)));
+    Respond(std::move(sending_.encoded));
     Deliver();
   }
 
@@ -395,8 +408,24 @@ class SessionCall final : public ClientCall {
                                (*login_)->book == context_.logins().book()));
   }
 
+  // The home shard runs this. A client that renews its stream outlives a change of its password, as one endless stream does.
+  base::Task<absl::StatusOr<std::shared_ptr<const Login>>> TakeOverOrLogIn() {
+    const auto has_lasting = [this] {
+      return connection() != nullptr && !login_secret_.empty() &&
+             connection()->lasting_login().secret == login_secret_;
+    };
+    if (!std::exchange(has_had_login_, true) && has_lasting())
+      co_return connection()->lasting_login().login;
+    if (has_lasting()) connection()->lasting_login() = {};
+    auto login = co_await LogIn();
+    if (login.ok() && !(*login)->caller.needs_anonymous_role && !login_secret_.empty() &&
+        connection() != nullptr)
+      connection()->lasting_login() = {login_secret_, *login};
+    co_return login;
+  }
+
   base::Task<void> RenewLogin(std::shared_ptr<ClientCall> /*self*/) {
-    login_ = co_await LogIn();
+    login_ = co_await base::RunOn(home_, TakeOverOrLogIn());
     if (login_.ok()) owner_ = (*login_)->owner;
     has_new_login_ = true;
     login_has_ended_ = is_logging_in_ = false;
@@ -405,6 +434,7 @@ class SessionCall final : public ClientCall {
 
   const int shard_;
   base::Loop& worker_;
+  const std::string login_secret_;
   std::atomic<int64_t> unstarted_bytes_ = 0;
   std::atomic<int64_t> unsent_bytes_ = 0;
   std::atomic<bool> awaits_sending_ = false;  // The worker wants to hear when they become fewer.
@@ -413,6 +443,7 @@ class SessionCall final : public ClientCall {
   std::deque<Answers> ready_;
   Answers sending_;
   std::optional<absl::Status> status_;  // It follows `ready_`.
+  bool has_had_login_ = false;
 
   // These belong to the worker.
   std::deque<Message> unstarted_;

@@ -35,6 +35,7 @@ StreamCall::StreamCall(const CallStart& start, const StreamMethod& method)
 
 // The work is the node's until the method says whose it is.
 void StreamCall::OnOpened() {
+  if (method_.has_notices) StartNotices();
   const base::OwnerScope scope({});
   base::SpawnDetached(worker_, Run(shared_from_this()));
 }
@@ -101,8 +102,15 @@ void StreamCall::StartWrite(std::string message) {
   RunOn(home_, [this, message = std::move(message)]() mutable {
     HoldForStranger(message.size());
     SendMetadata();
-    Send(rpc::MakeGrpcMessage(std::move(message)));
+    next_response_ = std::move(message);
+    idle() ? OnWritable() : WantToSend();
   });
+}
+
+void StreamCall::OnWritable() {
+  if (!next_response_.has_value()) return;
+  sends_response_ = true;
+  Respond(*std::exchange(next_response_, std::nullopt));
 }
 
 base::Task<absl::Status> StreamCall::Write(std::string message) {
@@ -112,6 +120,7 @@ base::Task<absl::Status> StreamCall::Write(std::string message) {
 }
 
 void StreamCall::OnProduced() {
+  if (!std::exchange(sends_response_, false)) return;
   HoldForStranger(0);
   if (!is_finishing()) RunOn(worker_, [this] { written_.Set(); });
 }

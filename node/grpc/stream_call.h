@@ -32,6 +32,7 @@ struct StreamMethod {
   Shard shard = Shard::kOfConnection;
   bool has_one_request = true;
   bool may_pause_reading = false;  // as in ClientCall::Traits
+  bool has_notices = false;        // Its response has a field for v1::Notice.
   rpc::GrpcStatus (*to_status)(const absl::Status&) = ToGrpcStatus;
 };
 
@@ -71,6 +72,7 @@ class StreamCall final : public ClientCall {
   void OnOpened() override;
   bool OnMessage(std::string_view message) override;
   void OnPeerEnded(absl::Status why) override;
+  void OnWritable() override;
   void OnProduced() override;
   void OnGone() override;
   base::Task<void> Run(std::shared_ptr<ClientCall> self);
@@ -78,6 +80,9 @@ class StreamCall final : public ClientCall {
   const StreamMethod& method_;
   const rpc::GrpcHeaders headers_;
   base::Loop& worker_;
+  // These belong to the home shard.
+  std::optional<std::string> next_response_;  // It waits for a notice to be sent.
+  bool sends_response_ = false;
   // These belong to the worker.
   std::list<std::string> inbox_;
   bool reads_ended_ = false;

@@ -1,7 +1,10 @@
 #include "node/grpc/values.h"
 
+#include <random>
+
 #include <gtest/gtest.h>
 
+#include "cql/kind_conversion.h"
 #include "data/types/type_parser.h"
 
 namespace tholos::node {
@@ -127,6 +130,62 @@ TEST(BoundValues, KindsFitTheirTypes) {
   tuple.mutable_tuple()->add_values()->set_text("x");
   tuple.mutable_tuple()->add_values()->set_text("one too many");
   EXPECT_TRUE(cql::CheckKind(ToKind(tuple), Type("address")).ok());
+}
+
+// The value of the type as text, or the error.
+std::string Converted(const pb::Value& value, const char* type_name) {
+  const data::DataType type = Type(type_name);
+  const auto bytes = cql::ConvertKind(ToKind(value), ToBytes(value)->value_or(""), type);
+  if (!bytes.ok()) return std::string(bytes.status().message());
+  return type.Validate(*bytes).ok() ? type.ToCqlLiteral(*bytes) : "invalid";
+}
+
+pb::Value TypedValueOf(const char* type_name, const std::string& text) {
+  pb::Value value;
+  const data::DataType type = Type(type_name);
+  ToTypedValue(type, *type.FromText(text), &value);
+  return value;
+}
+
+TEST(BoundValues, AnIntegerServesForEachTypeThatReadsItsDigits) {
+  std::mt19937_64 random(1);  // NOLINT(bugprone-random-generator-seed)
+  for (int round = 0; round < 2000; ++round) {
+    const auto magnitude = static_cast<int64_t>(round % 2 == 0 ? random() : uint64_t{1} << 63);
+    const std::string digits = std::to_string((magnitude >> (random() % 64)) ^ -(round % 4 / 2)) +
+                               (round % 9 == 0 ? "00" : "");
+    for (const char* kind : {"tinyint", "smallint", "int", "bigint", "varint"}) {
+      if (!Type(kind).FromText(digits).ok()) continue;
+      for (const char* name : {"tinyint", "smallint", "int", "bigint", "counter", "varint"}) {
+        const auto read = Type(name).FromText(digits);
+        ASSERT_EQ(Converted(TypedValueOf(kind, digits), name),
+                  read.ok() ? Type(name).ToCqlLiteral(*read)
+                            : std::string("the integer is out of range for type ") + name);
+      }
+    }
+  }
+  EXPECT_EQ(Converted(TypedValueOf("int", "1"), "float"),
+            "a value of kind int is not of type float");
+}
+
+TEST(BoundValues, TextServesForAUuidAlsoInsideOtherValues) {
+  const std::string id = "50554d6e-29bb-11e5-b345-feff819cdc9f";
+  EXPECT_EQ(Converted(TypedValueOf("text", id), "uuid"), id);
+  EXPECT_EQ(Converted(TypedValueOf("text", id), "timeuuid"), id);
+  EXPECT_EQ(Converted(TypedValueOf("text", ""), "uuid"),
+            "a value of kind text is not of type uuid");
+  EXPECT_NE(Converted(TypedValueOf("text", "no id"), "uuid").find("no id"), std::string::npos);
+  EXPECT_EQ(Converted(TypedValueOf("map<text, frozen<list<bigint>>>", "{'" + id + "': [1, -2]}"),
+                      "map<uuid, frozen<list<tinyint>>>"),
+            "{" + id + ": [1, -2]}");
+  EXPECT_EQ(Converted(TypedValueOf("tuple<bigint, int, text>", "(1, null, 'a')"),
+                      "tuple<int, int, text>"),
+            "(1, null, 'a')");
+  EXPECT_NE(Converted(TypedValueOf("tuple<bigint, int>", "(1, 2)"), "tuple<int>")
+                .find("does not have the parts"),
+            std::string::npos);
+  pb::Value mixed = TypedValueOf("list<int>", "[1]");
+  mixed.mutable_list()->add_values()->set_float_(1);
+  EXPECT_EQ(Converted(mixed, "list<bigint>"), "a value of kind int is not of type bigint");
 }
 
 TEST(BoundValues, NoKindIsNull) {

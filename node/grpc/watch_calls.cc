@@ -1,6 +1,8 @@
 #include "node/grpc/watch_calls.h"
 
+#include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "base/async/scope.h"
@@ -55,6 +57,9 @@ struct OpenWatch {
   bool raw = false;
   bool cancelled = false;
   std::shared_ptr<const watch::Columns> told;
+  // The bytes that it may still send in WatchMany. The last response may exceed them. Nothing: any number.
+  std::optional<int64_t> window;
+  base::Event credited;
 
   base::Task<absl::Status> Open(CallContext& context, const pb::WatchRequest& request,
                                 Caller caller) {
@@ -150,6 +155,7 @@ class WatchCall {
     ended_ = why;
     for (auto& [id, watch] : watches_) {
       if (watch.stream != nullptr) watch.stream->End(why);
+      watch.credited.Pulse();
     }
     call_.StopReading();
   }
@@ -166,17 +172,26 @@ class WatchCall {
   }
 
   base::Task<void> Handle(const pb::WatchManyRequest& request, const Caller& caller) {
+    for (const pb::WatchCredit& credit : request.credits()) {
+      const auto found = watches_.find(credit.id());
+      if (found == watches_.end() || !found->second.window.has_value()) continue;
+      *found->second.window = std::min<int64_t>(*found->second.window + credit.bytes(), UINT32_MAX);
+      found->second.credited.Pulse();
+    }
+    if (!request.credits().empty()) co_return;
     const uint64_t id = request.id();
     if (!request.has_start()) {
       if (const auto found = watches_.find(id); found != watches_.end()) {
         found->second.cancelled = true;
         found->second.stream->End(absl::CancelledError("the watch was cancelled"));
+        found->second.credited.Pulse();
       }
       co_return;
     }
     if (watches_.contains(id))
       co_return EndAll(
           base::InvalidRequest(base::StrCat("a watch with the id ", id, " is open already")));
+    if (request.window_bytes() != 0) watches_[id].window = request.window_bytes();
     const absl::Status opened = co_await watches_[id].Open(context_, request.start(), caller);
     if (opened.ok()) {
       scope_.Spawn(Forward(id));
@@ -187,7 +202,11 @@ class WatchCall {
 
   base::Task<void> Forward(uint64_t id) {
     for (bool open = true; open && ended_.ok();) {
-      auto batch = co_await watches_.at(id).stream->Next();
+      OpenWatch& watch = watches_.at(id);
+      // The service may end the watch too, which gives no signal.
+      while (watch.window.value_or(1) <= 0 && ended_.ok() && !watch.stream->ended())
+        co_await watch.credited.WaitUntil(context_.DeadlineIn(absl::Seconds(1)));
+      auto batch = co_await watch.stream->Next();
       open = batch.ok();
       co_await Send(id, std::move(batch));
     }
@@ -198,7 +217,9 @@ class WatchCall {
     pb::WatchManyResponse response;
     response.set_id(id);
     if (batch.ok()) {
-      watches_.at(id).Fill(*std::move(batch), response.mutable_response());
+      OpenWatch& watch = watches_.at(id);
+      watch.Fill(*std::move(batch), response.mutable_response());
+      if (watch.window.has_value()) *watch.window -= static_cast<int64_t>(response.ByteSizeLong());
     } else {
       ToError(batch.status(), response.mutable_error());
       watches_.erase(id);

@@ -26,6 +26,11 @@ class Roles;
 
 namespace tholos::storage {
 class DiskBudget;
+class Engine;
+}  // namespace tholos::storage
+
+namespace tholos::node::monitor {
+class FailureLog;
 }
 
 namespace tholos::node {
@@ -40,12 +45,16 @@ struct HealthContext {
   gossip::Gossiper& gossiper;
   cluster::Membership& membership;
   storage::DiskBudget& disk;
+  storage::Engine& engine;
+  const monitor::FailureLog& failures;
   Encryption& encryption;
   std::function<cql::auth::Roles&()> roles;  // They are built later.
 
   // The other members that respond to gossip, including those that have withdrawn.
   std::vector<ring::NodeInfo> ReachablePeers() const;
   gossip::HealthNotice NoticeOf(const ring::NodeId& id) const;
+  // It grows with each start of the node. 0: unknown.
+  int64_t GenerationOf(const ring::NodeId& id) const;
 };
 
 template <typename Response>

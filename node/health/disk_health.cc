@@ -6,20 +6,24 @@
 #include "base/disk_error.h"
 #include "cluster/metadata_log.h"
 #include "gossip/gossiper.h"
+#include "node/monitor/failure_log.h"
 #include "node/node_options.h"
 #include "storage/disk/disk_budget.h"
+#include "storage/upkeep.h"
 
 namespace tholos::node {
 
 constexpr absl::Duration kDiskTick = absl::Milliseconds(1000 / DiskJudge::kTicksPerSecond);
 
-DiskHealth::DiskHealth(const HealthContext& context)
+DiskHealth::DiskHealth(const HealthContext& context, TrialWrite& trial, Readiness& readiness)
     : context_(context),
-      state_(context.deps.metrics.AddGauge("tholos_disk_state",
-                                           "0: healthy, 1: slow, 2: hanging, 3: failed.")),
+      trial_(trial),
+      readiness_(readiness),
+      state_(context.deps.metrics.AddGauge(
+          "tholos_disk_state",
+          "0: healthy, 1: slow or flushes fail, 2: hanging, 3: failed or rejects writes.")),
       withdrawn_(context.deps.metrics.AddGauge(
-          "tholos_node_withdrawn",
-          "1 while the node serves neither peers nor clients because of its disk.")),
+          "tholos_node_withdrawn", "1 while the node sends its clients away because of its disk.")),
       sync_microseconds_(context.deps.metrics.AddGauge(
           "tholos_disk_sync_microseconds",
           "The median time of the last five probes of the slowest disk.")) {}
@@ -43,6 +47,12 @@ void DiskHealth::Tick() {
   if (options.host_facts == nullptr && context_.node.cluster()->nodes().size() == 1 &&
       disks_.empty())
     return;
+  if (!options.faults.Has("outcomes_ignored")) {
+    const storage::DiskSpace space = context_.disk.space();
+    outcomes_.Tick({context_.engine.upkeep().OutcomesOfWrites(),
+                    context_.failures.refused_connections(), space.full || space.IsTight()});
+    if (outcomes_.TrialIsDue()) probes_.SpawnNow(TryWrite());
+  }
   Judge();
   if (judge_.WantsRestart() && options.restart != nullptr && !std::exchange(restarts_, true)) {
     context_.deps.log.Warning(
@@ -56,6 +66,9 @@ void DiskHealth::Judge() {
   const DiskJudge::Surroundings around = LookAround();
   judge_.Tick(around);
   Report();
+  // If most nodes have troubles, clients have no better one to turn to.
+  const bool is_unfit = reported_.troubles.any() && 2 * around.untroubled_peers > around.peers;
+  readiness_.SetTrouble(is_unfit ? reported_.Describe() : "");
   // The metadata log takes no entries during an attempt, and the successor may be sick too.
   const base::MonotonicTime now = context_.deps.clock.Now();
   if (!reported_.can_write() && around.can_do_without_it() && now >= next_hand_over_) {
@@ -73,6 +86,12 @@ base::Task<void> DiskHealth::FindDisks() {
     if (!absl::IsNotFound(device.status()) && (!device.ok() || devices.insert(*device).second))
       disks_.push_back({.path = directory + "/.probe"});
   }
+}
+
+base::Task<void> DiskHealth::TryWrite() {
+  outcomes_.BeginTrial();
+  rejection_ = co_await trial_.Run();
+  outcomes_.EndTrial(rejection_.ok());
 }
 
 base::Task<void> DiskHealth::Probe() {
@@ -122,7 +141,7 @@ DiskJudge::Surroundings DiskHealth::LookAround() const {
   DiskJudge::Surroundings around;
   std::vector<absl::Duration> times;
   for (const bool everywhere : {false, true}) {
-    around = {.log_has_failed = context_.disk.log_has_failed()};
+    around = {.log_has_failed = context_.disk.log_has_failed(), .troubles = outcomes_.troubles()};
     times.clear();
     for (const auto& [id, peer] : state->nodes()) {
       if (id == node.id() || peer.status == ring::NodeStatus::kJoining ||
@@ -132,6 +151,7 @@ DiskJudge::Surroundings DiskHealth::LookAround() const {
       if (!context_.gossiper.IsReachable(id)) continue;
       const gossip::HealthNotice notice = context_.NoticeOf(id);
       around.writing_peers += notice.can_write() ? 1 : 0;
+      around.untroubled_peers += notice.can_write() && !notice.troubles.any() ? 1 : 0;
       if (notice.sync_time > absl::ZeroDuration()) times.push_back(notice.sync_time);
     }
     if (around.peers >= 1) break;
@@ -146,7 +166,9 @@ void DiskHealth::Report() {
   if (context_.options.faults.Has("sick_disk_not_reported")) return;
   const gossip::HealthNotice& notice = judge_.notice();
   sync_microseconds_.Set(absl::ToInt64Microseconds(notice.sync_time));
-  const bool has_changed = notice.disk != reported_.disk || notice.withdrawn != reported_.withdrawn;
+  const bool has_changed = notice.disk != reported_.disk ||
+                           notice.withdrawn != reported_.withdrawn ||
+                           notice.troubles != reported_.troubles;
   if (!has_changed && std::max(notice.sync_time, reported_.sync_time) <=
                           2 * std::min(notice.sync_time, reported_.sync_time))
     return;
@@ -157,12 +179,14 @@ void DiskHealth::Report() {
   state_.Set(static_cast<int64_t>(notice.disk));
   withdrawn_.Set(notice.withdrawn ? 1 : 0);
   const std::string text = notice.Describe();
-  if (notice.disk > gossip::DiskState::kSlow) {
-    context_.deps.log.Warning("storage", base::StrCat("this node is sick: ", text,
-                                                      culprit_.empty() ? "" : "; ", culprit_));
+  if (!notice.disk_is_usable() || notice.troubles.any()) {
+    std::string cause = notice.disk_is_usable() || notice.troubles.writes_stall ? "" : culprit_;
+    if (notice.troubles.rejects_writes) cause = std::string(rejection_.message());
+    context_.deps.log.Warning(
+        "storage", base::StrCat("this node is sick: ", text, cause.empty() ? "" : "; ", cause));
   } else {
-    context_.deps.log.Info("storage", text.empty() ? "this node's disk is healthy again"
-                                                   : "this node reports that " + text);
+    context_.deps.log.Info(
+        "storage", text.empty() ? "this node is healthy again" : "this node reports that " + text);
   }
 }
 

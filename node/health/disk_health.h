@@ -1,4 +1,5 @@
-// DiskHealth: probes the node's disks with a durable write each second, and reports the verdict of DiskJudge. Shard 0 only.
+// DiskHealth: reports the node's verdict on itself. It follows from the outcomes of its work (OutcomeJudge), and from a durable write to
+// each of its disks every second (DiskJudge). Shard 0 only.
 #pragma once
 
 #include <memory>
@@ -8,12 +9,15 @@
 #include "base/async/event.h"
 #include "node/health/context.h"
 #include "node/health/disk_judge.h"
+#include "node/health/outcome_judge.h"
+#include "node/health/readiness.h"
+#include "node/health/trial_write.h"
 
 namespace tholos::node {
 
 class DiskHealth {
  public:
-  explicit DiskHealth(const HealthContext& context);
+  DiskHealth(const HealthContext& context, TrialWrite& trial, Readiness& readiness);
   void Start(base::JobRunner& jobs);
   base::Task<void> Stop();
 
@@ -28,11 +32,16 @@ class DiskHealth {
   void Judge();
   base::Task<void> FindDisks();
   base::Task<void> Probe();
+  base::Task<void> TryWrite();
   base::Task<DiskJudge::Outcome> WriteTo(ProbeFile& disk);
   DiskJudge::Surroundings LookAround() const;
   void Report();
 
   const HealthContext& context_;
+  TrialWrite& trial_;
+  Readiness& readiness_;
+  OutcomeJudge outcomes_;
+  absl::Status rejection_;  // of the last trial
   DiskJudge judge_;
   std::vector<ProbeFile> disks_;
   std::string culprit_;  // the last error, or the file that is being written

@@ -66,7 +66,13 @@ void DiskJudge::Tick(const Surroundings& around) {
   restartable_ticks_ = around.log_has_failed && last_was_written_ && state <= DiskState::kSlow
                            ? restartable_ticks_ + 1
                            : 0;
-  if (around.log_has_failed) state = DiskState::kFailed;
+  // The probe's finding is the more precise one.
+  notice_.troubles = around.troubles;
+  notice_.troubles.writes_stall &= state < DiskState::kHanging;
+  notice_.troubles.rejects_writes &= state < DiskState::kFailed && !around.log_has_failed;
+  if (around.troubles.flushes_fail) state = std::max(state, DiskState::kSlow);
+  if (around.troubles.writes_stall) state = std::max(state, DiskState::kHanging);
+  if (around.log_has_failed || around.troubles.rejects_writes) state = DiskState::kFailed;
   if (state != DiskState::kOk) slow_until_ = now_ + kSlowTicksMin;
   notice_.disk = now_ < slow_until_ ? std::max(state, DiskState::kSlow) : state;
 

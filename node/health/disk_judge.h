@@ -1,4 +1,4 @@
-// DiskJudge: decides from the probes of a node's disks what the node reports of them, and when it withdraws. Pure.
+// DiskJudge: decides from the probes of a node's disks, and from its troubles (outcome_judge.h), what the node reports of them, and when it withdraws. Pure.
 //
 // It counts ticks and not time, so that a process that was stopped for a while does not blame its disk.
 #pragma once
@@ -18,8 +18,10 @@ class DiskJudge {
     bool log_has_failed = false;
     // These are of its datacenter, or of the cluster if it is alone there.
     int peers = 0;
-    int writing_peers = 0;          // that are up, and whose disks neither hang nor have failed
-    absl::Duration peer_sync_time;  // the median; zero: unknown
+    int writing_peers = 0;           // that are up, and whose disks neither hang nor have failed
+    absl::Duration peer_sync_time;   // the median; zero: unknown
+    int untroubled_peers = 0;        // of the writing ones
+    gossip::Troubles troubles = {};  // its own
 
     bool can_do_without_it() const { return 2 * writing_peers > peers; }
   };

@@ -24,7 +24,14 @@ gossip::HealthNotice HealthContext::NoticeOf(const ring::NodeId& id) const {
                                   : gossip::HealthNotice();
 }
 
+int64_t HealthContext::GenerationOf(const ring::NodeId& id) const {
+  const gossip::EndpointState* const state = gossiper.state().Find(id);
+  return state == nullptr ? 0 : state->generation;
+}
+
 void Health::Start(base::JobRunner& jobs) {
+  trial.Start(jobs);
+  leases.Start(jobs);
   disk.Start(jobs);
   readiness.Start(jobs);
   hold.Start(jobs);

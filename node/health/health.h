@@ -6,6 +6,8 @@
 #include "node/health/format_hold.h"
 #include "node/health/readiness.h"
 #include "node/health/start_check.h"
+#include "node/health/stop_lease.h"
+#include "node/health/trial_write.h"
 
 namespace tholos::node {
 
@@ -20,8 +22,10 @@ struct Health {
   std::vector<PeerView> Peers() const;
 
   const HealthContext context;
-  DiskHealth disk{context};
   Readiness readiness{context};
+  TrialWrite trial{context};
+  DiskHealth disk{context, trial, readiness};
+  StopLeases leases{context};
   FormatHold hold{context};
   StartCheck next_start{context};
 };

@@ -44,28 +44,49 @@ Readiness::Readiness(const HealthContext& context) : context_(context) {
   });
 }
 
+Readiness::PeerCount Readiness::CountPeers() const {
+  const ClusterMember& node = context_.node;
+  const ring::ClusterState::Ptr state = node.cluster();
+  PeerCount peers;
+  for (const auto& [id, peer] : state->nodes()) {
+    if (id == node.id() || !HasData(&peer)) continue;
+    ++peers.all;
+    peers.alive += node.liveness().IsAlive(id) ? 1 : 0;
+  }
+  return peers;
+}
+
+// One silent peer may be dead. If several are, this node is more likely to be cut off.
+bool Readiness::IsIsolated(PeerCount peers) const {
+  return peers.alive == 0 && peers.all > (has_listened_ ? 1 : 0);
+}
+
+bool Readiness::CanCoordinate() const {
+  const PeerCount peers = CountPeers();
+  const base::MutexLock lock(&mutex_);
+  return !context_.node.liveness().has_withdrawn() && !IsIsolated(peers);
+}
+
+void Readiness::SetTrouble(std::string trouble) {
+  const base::MutexLock lock(&mutex_);
+  trouble_ = std::move(trouble);
+}
+
 ReadinessVerdict Readiness::verdict() const {
   using Verdict = ReadinessVerdict;
   const ClusterMember& node = context_.node;
   if (node.liveness().has_withdrawn())
-    return {Verdict::kNotReady, "the node has withdrawn, because its disk hung or failed"};
+    return {Verdict::kNotReady, "the node has withdrawn, because its disk could not store writes"};
   if (context_.options.takes_drivers != nullptr && !context_.options.takes_drivers())
     return {Verdict::kNotReady, "the drivers' port is shut"};
   // A node that only refuses new data still reads and coordinates.
   if (context_.disk.space().Room(storage::DiskUse::kFlush) <= 0)
     return {Verdict::kNotReady, "the disk is full: its reserve is used up"};
-  const ring::ClusterState::Ptr state = node.cluster();
-  int peers = 0;
-  int alive = 0;
-  for (const auto& [id, peer] : state->nodes()) {
-    if (id == node.id() || !HasData(&peer)) continue;
-    ++peers;
-    alive += node.liveness().IsAlive(id) ? 1 : 0;
-  }
+  const PeerCount peers = CountPeers();
+  const int alive = peers.alive;
   const base::MutexLock lock(&mutex_);
-  // One silent peer may be dead. If several are, this node is more likely to be cut off.
-  if (alive == 0 && peers > (has_listened_ ? 1 : 0))
-    return {Verdict::kIsolated, "no other node of the cluster responds"};
+  if (!trouble_.empty()) return {Verdict::kNotReady, trouble_};
+  if (IsIsolated(peers)) return {Verdict::kIsolated, "no other node of the cluster responds"};
   if (alive > 0 && node.awaits_address())
     return {Verdict::kNotReady, "the other nodes do not use this node's new address yet"};
   if (alive > 0 && !objection_.empty() && !context_.options.faults.Has("ready_before_it_is_used"))

@@ -37,7 +37,7 @@ struct ReadinessReport {
   bool Uses(const ring::NodeId& node) const;
 };
 
-// Shard 0 only, except for verdict().
+// Shard 0 only, except for verdict() and CanCoordinate().
 class Readiness {
  public:
   explicit Readiness(const HealthContext& context);
@@ -45,10 +45,20 @@ class Readiness {
   void Stop();
 
   ReadinessVerdict verdict() const;
+  // For gRPC's health service, whose clients drop their open connections too. So it is false only if these would fail as well.
+  bool CanCoordinate() const;
+  // What DiskHealth has found, if that is a reason to prefer other nodes. Empty: nothing.
+  void SetTrouble(std::string trouble);
   // The present reports of this node and of the peers that it reaches.
   base::Task<ResponsesByNode<ReadinessReport>> Survey();
 
  private:
+  struct PeerCount {
+    int all = 0;
+    int alive = 0;
+  };
+  PeerCount CountPeers() const;
+  bool IsIsolated(PeerCount peers) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   ReadinessReport OwnReport() const;
   base::Task<absl::StatusOr<std::string>> Respond(std::string request);
   base::Task<ResponsesByNode<ReadinessReport>> Ask(std::vector<ring::NodeInfo> peers);
@@ -69,6 +79,7 @@ class Readiness {
   bool stopped_ = false;
   mutable base::Mutex mutex_;
   std::string objection_ ABSL_GUARDED_BY(mutex_) = "starting";
+  std::string trouble_ ABSL_GUARDED_BY(mutex_);
   bool has_listened_ ABSL_GUARDED_BY(mutex_) = false;  // Live peers have had the time to respond.
 };
 

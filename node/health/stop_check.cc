@@ -8,6 +8,7 @@
 #include "coordinator/replica_plan.h"
 #include "coordinator/system_schema.h"
 #include "node/health/health.h"
+#include "node/node_options.h"
 
 namespace tholos::node {
 namespace {
@@ -19,7 +20,9 @@ using ReadinessReports = ResponsesByNode<ReadinessReport>;
 std::string WhyUnavailable(ClusterMember& node, const PeerView& peer,
                            const ReadinessReports& reports) {
   const auto own = reports.find(peer.info.id);
-  if (!peer.health.can_write()) return peer.health.Describe();
+  if (!peer.health.can_write() || peer.health.troubles.flushes_fail) return peer.health.Describe();
+  if (node.metadata().metadata()->stop_lease.nodes.contains(peer.info.id))
+    return "its own stop is reserved";
   if (own == reports.end()) return "it is down";
   const auto& report = own->second;
   if (!report.ok()) return "it does not respond";
@@ -126,6 +129,18 @@ base::Task<void> AddFailingStarts(Health& health, const std::set<ring::NodeId>& 
   }
 }
 
+// A node of release 0.6 has no trial.
+base::Task<void> AddFailingTrials(Health& health, const StopScenario& scenario, StopCheck* check) {
+  if (health.context.options.faults.Has("outcomes_ignored")) co_return;
+  for (const auto& [id, verdict] :
+       co_await health.trial.Ask({scenario.left.begin(), scenario.left.end()})) {
+    const std::string failure =
+        verdict.ok() ? verdict->failure : std::string(verdict.status().message());
+    if (!failure.empty() && !absl::IsUnimplemented(verdict.status()))
+      check->unavailable.try_emplace(id, "a trial write failed: " + failure);
+  }
+}
+
 }  // namespace
 
 base::Task<absl::StatusOr<StopCheck>> CheckStop(Health& health, std::set<ring::NodeId> stopping,
@@ -149,11 +164,11 @@ base::Task<absl::StatusOr<StopCheck>> CheckStop(Health& health, std::set<ring::N
     const ring::NodeId& id = peer.info.id;
     scenario.all.insert(id);
     if (stopping.contains(id)) {
-      const bool is_used =
-          peer.alive || !hears_majority || std::ranges::any_of(reports, [&id](const auto& each) {
-            return each.second.ok() && each.second->Uses(id);
-          });
-      if (is_used && !peer.health.withdrawn) scenario.stopping.insert(id);
+      const bool is_used = peer.alive || peer.health.withdrawn || !hears_majority ||
+                           std::ranges::any_of(reports, [&id](const auto& each) {
+                             return each.second.ok() && each.second->Uses(id);
+                           });
+      if (is_used) scenario.stopping.insert(id);
       if (!peer.alive && !hears_majority)
         check.unavailable[id] =
             "it seems down, but too few nodes respond to be sure. If its process has ended, start "
@@ -165,6 +180,7 @@ base::Task<absl::StatusOr<StopCheck>> CheckStop(Health& health, std::set<ring::N
     }
   }
   AddUnreached(scenario, reports, &check);
+  co_await AddFailingTrials(health, scenario, &check);
   for (const auto& [id, why] : check.unavailable) scenario.left.erase(id);
 
   const std::vector<ring::NodeId> voters = node.metadata().log().voters();

@@ -1,4 +1,4 @@
-// Whether nodes can stop now without failing requests, and could start again. It reserves nothing, so two operators can both be told yes.
+// Whether nodes can stop now without failing requests, and could start again. It reserves nothing: stop_lease.h does.
 #pragma once
 
 #include <map>

@@ -9,6 +9,7 @@
 #include "node/door_options.h"
 #include "node/http/pages.h"
 #include "node/http/query_json.h"
+#include "node/monitor/failure_log.h"
 
 namespace tholos::node::http {
 namespace {
@@ -35,11 +36,23 @@ Page ConsoleFile(std::string_view path) {
   for (const auto& [suffix, type] : {std::pair(".html", "text/html; charset=utf-8"),
                                      {".css", "text/css; charset=utf-8"},
                                      {".js", "text/javascript; charset=utf-8"},
+                                     {".md", "text/plain; charset=utf-8"},
                                      {".svg", "image/svg+xml"}}) {
     if (contents && name.ends_with(suffix)) return {200, std::string(*contents), type};
   }
   return {404, "The console has no such file.\n"};
 }
+
+// The number of statements bounds the memory of their pages.
+class BrowserReceiver final : public cql::ResultReceiver {
+ public:
+  explicit BrowserReceiver(const Peer& peer) : peer_(peer) {}
+  absl::Status Reserve(size_t /*bytes*/) override { return absl::OkStatus(); }
+  bool IsGone() const override { return *peer_.has_left; }
+
+ private:
+  const Peer& peer_;
+};
 
 Page TooManyStatements() {
   return ErrorPage(503, base::Overloaded("the console is running too many statements"));
@@ -67,9 +80,10 @@ absl::StatusOr<std::unique_ptr<Console>> Console::Open(const Config& config,
 ConsoleRoute Console::route() { return {std::bind_front(&Console::Handle, this), tls_.get()}; }
 
 void Console::Attach(const ClusterMember& node, cql::QueryProcessor& queries,
-                     cql::auth::Roles& roles, Logins& logins, const ProcessMetrics& metrics) {
+                     cql::auth::Roles& roles, Logins& logins, const ProcessMetrics& metrics,
+                     monitor::FailureLog& failures) {
   const absl::MutexLock lock(&mutex_);
-  backend_ = {&node, &queries, &roles, &logins, &metrics};
+  backend_ = {&node, &queries, &roles, &logins, &metrics, &failures};
 }
 
 void Console::Detach() {
@@ -84,7 +98,7 @@ void Console::Handle(Request request, Peer peer, const ConsoleRoute::Reply& repl
     page = ConsoleFile(request.path);
   const absl::MutexLock lock(&mutex_);
   if (!page && backend_.node == nullptr)
-    page = ErrorPage(503, absl::UnavailableError("the node is starting or stopping"));
+    page = ErrorPage(503, base::Overloaded("the node is starting or stopping"));
   if (!page && running_ == kConsoleRequestsMax) page = TooManyStatements();
   if (page) {
     reply(WithSecurityHeaders(*std::move(page)));
@@ -103,7 +117,7 @@ base::Task<void> Console::ReplyWith(base::Task<Page> page, ConsoleRoute::Reply r
 
 base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
   if (backend.node->life() != ClusterMember::Life::kServing)
-    co_return ErrorPage(503, absl::UnavailableError("the node is drained"));
+    co_return ErrorPage(503, base::Overloaded("the node is drained"));
   const auto caller =
       co_await backend.logins->Identify({.host = peer.host,
                                          .authorization = request.Header("authorization"),
@@ -124,11 +138,14 @@ base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
   const base::OwnerScope scope(backend.queries->OwnerOf(caller->who));
   const auto slot = statements_.TryAcquire(1);
   if (!slot) co_return TooManyStatements();
+  BrowserReceiver receiver(peer);
+  query->options.receiver = &receiver;
   query->options.who = caller->who;
   query->options.client = caller->host;
   query->options.deadline = shard_.clock().Now() + kConsoleQueryTimeout;
   const auto result =
       co_await backend.queries->Execute(std::move(query->text), std::move(query->options));
+  backend.failures->Note(result.status());
   co_return result.ok() ? ResultPage(*result, query->as_text, caller->who.role)
                         : ErrorPage(HttpStatusOf(result.status()), result.status());
 }

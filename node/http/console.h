@@ -17,6 +17,10 @@ class Logins;
 class ProcessMetrics;
 }  // namespace tholos::node
 
+namespace tholos::node::monitor {
+class FailureLog;
+}  // namespace tholos::node::monitor
+
 namespace tholos::node::http {
 
 // Thread-safe. It outlives the server that has its route.
@@ -29,7 +33,7 @@ class Console {
   ConsoleRoute route();
   // Statements are served between these two calls. Detach waits for those that are running.
   void Attach(const ClusterMember& node, cql::QueryProcessor& queries, cql::auth::Roles& roles,
-              Logins& logins, const ProcessMetrics& metrics);
+              Logins& logins, const ProcessMetrics& metrics, monitor::FailureLog& failures);
   void Detach();
 
  private:
@@ -39,6 +43,7 @@ class Console {
     cql::auth::Roles* roles = nullptr;
     Logins* logins = nullptr;
     const ProcessMetrics* metrics = nullptr;
+    monitor::FailureLog* failures = nullptr;
   };
   explicit Console(base::Loop& shard) : shard_(shard) {}
   void Handle(Request request, Peer peer, const ConsoleRoute::Reply& reply);

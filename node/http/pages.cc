@@ -42,14 +42,29 @@ std::string WithoutRoleNames(const std::string& metrics) {
   return text;
 }
 
+std::string WithoutTables(const std::string& metrics) {
+  std::string text;
+  for (const absl::string_view line : absl::StrSplit(metrics, '\n', absl::SkipEmpty())) {
+    if (!absl::StartsWith(line, "tholos_table_")) base::StrAppend(&text, line, "\n");
+  }
+  return text;
+}
+
 std::optional<Page> Pages::Make(std::string_view path) {
   if (path == "/metrics") {
-    return Page{.text = WithoutRoleNames(metrics_.RenderText()), .type = kMetricsType};
+    const std::string text = WithoutRoleNames(metrics_.RenderText());
+    return Page{.text = options_.hides_tables ? WithoutTables(text) : text, .type = kMetricsType};
   }
   if (path == "/healthz") return Health();
   if (path == "/readyz") return Readiness();
-  if (path == "/") return Page{.text = "/metrics\n/healthz\n/readyz\n"};
-  return std::nullopt;
+  if (path != "/") return std::nullopt;
+  Page index{.text = "<!doctype html>\n<title>Tholos</title>\n",
+             .type = "text/html; charset=utf-8"};
+  for (const std::string_view link : {"/console/", "/metrics", "/healthz", "/readyz"}) {
+    if (options_.has_console || link != "/console/")
+      base::StrAppend(&index.text, "<p><a href=\"", link, "\">", link, "</a>\n");
+  }
+  return index;
 }
 
 void Pages::SetReadiness(const node::Readiness* readiness) {

@@ -25,11 +25,18 @@ namespace tholos::node::http {
 inline constexpr std::string_view kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
 // /metrics needs no login, so it has the series of all roles as one. /console/metrics has each.
 std::string WithoutRoleNames(const std::string& metrics);
+// Where clients need a login, so do the names of tables. /console/metrics has their series.
+std::string WithoutTables(const std::string& metrics);
 
 // Thread-safe.
 class Pages {
  public:
-  Pages(ProcessMetrics& metrics, const Pulse& pulse) : metrics_(metrics), pulse_(pulse) {}
+  struct Options {
+    bool has_console;
+    bool hides_tables;
+  };
+  Pages(ProcessMetrics& metrics, const Pulse& pulse, Options options)
+      : metrics_(metrics), pulse_(pulse), options_(options) {}
 
   std::optional<Page> Make(std::string_view path);
 
@@ -45,6 +52,7 @@ class Pages {
 
   ProcessMetrics& metrics_;
   const Pulse& pulse_;
+  const Options options_;
   base::Mutex mutex_;
   const node::Readiness* readiness_ ABSL_GUARDED_BY(mutex_) = nullptr;
   const DriverDoor* drivers_ ABSL_GUARDED_BY(mutex_) = nullptr;

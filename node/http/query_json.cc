@@ -3,6 +3,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -18,9 +19,14 @@ constexpr std::string_view kJsonType = "application/json; charset=utf-8";
 bool TakeQueryMember(const cql::JsonMember& member, ConsoleQuery* query) {
   const std::string& name = member.name;
   cql::QueryOptions& options = query->options;
-  if (const auto* number = std::get_if<cql::JsonNumber>(&member.value.value))
+  if (const auto* number = std::get_if<cql::JsonNumber>(&member.value.value)) {
+    if (name == "request_time" && absl::SimpleAtoi(number->text, &options.request_time)) {
+      options.timestamp = options.request_time;
+      return options.request_time > 0;
+    }
     return name == "page_size" && absl::SimpleAtoi(number->text, &options.page_size) &&
            options.page_size > 0;
+  }
   if (const bool* flag = std::get_if<bool>(&member.value.value)) {
     (name == "tracing" ? options.tracing : query->as_text) = *flag;
     return name == "tracing" || name == "as_text";
@@ -101,11 +107,20 @@ Page ResultPage(const cql::QueryResult& result, bool as_text, std::string_view r
 }
 
 Page ErrorPage(int status, const absl::Status& error) {
-  return {status,
-          base::StrCat(R"({"code":")", absl::StatusCodeToString(error.code()), R"(","error":)",
-                       cql::QuoteJson(base::ToStd(error.message())),
-                       TracingMember(base::GetTracingId(error)), "}"),
-          kJsonType};
+  using Kind = base::RequestErrorKind;
+  const auto typed = base::GetRequestError(error);
+  // These two invite a driver's retry, so they prove that nothing was applied.
+  const bool had_no_effect =
+      status < 500 || (typed.has_value() &&
+                       (typed->kind == Kind::kUnavailable || typed->kind == Kind::kOverloaded));
+  return {
+      status,
+      base::StrCat(
+          R"({"code":")", absl::StatusCodeToString(error.code()), R"(","error":)",
+          cql::QuoteJson(base::ToStd(error.message())), had_no_effect ? R"(,"no_effect":true)" : "",
+          base::CauseOf(error) == base::ErrorCause::kRequestId ? R"(,"cause":"REQUEST_ID")" : "",
+          TracingMember(base::GetTracingId(error)), "}"),
+      kJsonType};
 }
 
 }  // namespace tholos::node::http

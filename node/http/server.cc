@@ -65,10 +65,14 @@ std::string NumericHost(const sockaddr_storage& address, socklen_t length) {
 // Its socket is closed with it.
 struct Connection {
   explicit Connection(int fd) : fd(fd) {}
-  ~Connection() { close(fd); }
+  ~Connection() {
+    *has_left = true;
+    close(fd);
+  }
   Connection(const Connection&) = delete;
 
   const int fd;
+  const std::shared_ptr<std::atomic<bool>> has_left = std::make_shared<std::atomic<bool>>();
   std::string in;
   std::string out;
   std::string host;
@@ -136,8 +140,9 @@ void Server::Impl::Run() {
     if (accept_again_.has_value() && *accept_again_ <= clock_.Now()) accept_again_.reset();
     fds.assign({{waker_->fd, POLLIN, 0}, {accept_again_.has_value() ? -1 : listener_, POLLIN, 0}});
     for (const Connection& connection : connections_) {
-      const short wanted = connection.out.empty() ? POLLIN : POLLOUT;
-      fds.push_back({connection.reply.valid() ? -1 : connection.fd, wanted, 0});
+      const bool waits = connection.reply.valid();
+      const short wanted = waits ? POLLRDHUP : connection.out.empty() ? POLLIN : POLLOUT;
+      fds.push_back({waits && *connection.has_left ? -1 : connection.fd, wanted, 0});
     }
     if (poll(fds.data(), fds.size(), PollMillis()) < 0 && errno != EINTR) return;
     if (eventfd_t count; fds[0].revents != 0) eventfd_read(waker_->fd, &count);
@@ -175,6 +180,8 @@ void Server::Impl::Accept() {
 
 bool Server::Impl::Serve(Connection& connection, short ready) {
   if (connection.reply.valid()) {
+    // A client that has closed only its own side still gets a response.
+    if (ready != 0) *connection.has_left = true;
     if (connection.reply.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
       return true;
     Send(connection, connection.reply.get());
@@ -226,7 +233,7 @@ bool Server::Impl::Answer(Connection& connection) {
     connection.deadline = clock_.Now() + kIdleMax;
     console_.handle(std::move(request),
                     {connection.host, connection.tls.has_value(),
-                     connection.tls ? connection.tls->peer_name() : ""},
+                     connection.tls ? connection.tls->peer_name() : "", connection.has_left},
                     [reply, waker = waker_](Page page) {
                       reply->set_value(std::move(page));
                       waker->Wake();

@@ -6,6 +6,7 @@
 // that takes longer than 10 s to come, or whose answer is not read for so long, is cut off.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -31,6 +32,8 @@ struct Peer {
   std::string host;  // an IP address without brackets
   bool tls = false;
   std::string certificate;  // the verified name, if it showed one
+  std::shared_ptr<const std::atomic<bool>> has_left =
+      {};  // It is set once the connection has ended.
 };
 
 // Serves /console and all below it.

@@ -1,6 +1,7 @@
 // The doctor's checks of what the nodes that are up can still serve.
 #include "absl/strings/str_join.h"
 #include "cluster/metadata_log.h"
+#include "gossip/gossip_state.h"
 #include "node/monitor/doctor.h"
 
 namespace tholos::node::monitor {
@@ -83,16 +84,21 @@ base::Task<void> CheckMetadataLog(Examination* exam, DownNodes down) {
 base::Task<void> CheckAvailability(Examination* exam) {
   const DownNodes down = exam->DownMembers();
   const size_t nodes = exam->state->nodes().size();
-  if (!down.empty() && 2 * down.size() >= nodes)
+  // A node that has announced its stop is not serving behind a partition.
+  const size_t silent = std::ranges::count_if(down, [exam](const ring::NodeId& id) {
+    const gossip::EndpointState* const state = exam->node.gossip().Find(id);
+    return state == nullptr || !state->IsShutdown();
+  });
+  if (silent > 0 && 2 * silent >= nodes)
     exam->Add({Finding::kCritical,
                "node_isolated",
                "",
                base::StrCat("it reaches only ", nodes - down.size(), " of ", nodes,
                             " nodes, including itself"),
-               "It may be cut off while the others serve, and all findings are from its side. "
-               "Check its network, and ask another node before you change anything.",
-               {"tholos --host " + ShellWord(exam->state->Find(*down.begin())->client.ToString()) +
-                " doctor"}});
+               "If the nodes that seem down are running, this one is cut off, and all findings are "
+               "from its side. "
+               "Check its network then, and ask one of them before you change anything.",
+               {}});
   for (const data::KeyspaceSchema* keyspace : exam->state->schema().keyspaces())
     if (!cql::auth::IsKeyspaceOfNodes(keyspace->name)) CheckLevelsOf(*exam, keyspace->name, down);
   return CheckMetadataLog(exam, down);

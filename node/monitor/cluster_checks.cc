@@ -53,9 +53,17 @@ void CheckRingChange(Examination& exam, const cluster::Metadata& metadata,
                      const cluster::NodeSet& down) {
   const auto way_out = cluster::FindWayOut(metadata, down);
   const auto turns = cluster::ExplainTurns(metadata, down);
-  for (const cluster::RingMover::Part& part : exam.parts.ring.Parts()) {
-    if (part.done || part.progress.waits_for.empty() || part.progress.waits_for == "its turn")
-      continue;
+  const std::vector<cluster::RingMover::Part> parts = exam.parts.ring.Parts();
+  if (metadata.ring_change.has_value() &&
+      std::ranges::none_of(parts, &cluster::RingMover::Part::IsHeldUp))
+    exam.Add({Finding::kNotice,
+              "ring_change",
+              metadata.ring_change->what,
+              "it is under way",
+              "It ends by itself. A node that joins takes no clients until then.",
+              {"tholos tasks"}});
+  for (const cluster::RingMover::Part& part : parts) {
+    if (!part.IsHeldUp()) continue;
     std::optional<cluster::Remedy> remedy;
     if (const auto turn = turns.find(part.node); turn != turns.end()) {
       remedy = turn->second.remedy;

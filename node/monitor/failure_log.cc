@@ -25,7 +25,10 @@ FailureLog::FailureLog(const base::Clock& clock, base::Metrics& metrics)
       failed_(metrics.AddCounter("tholos_failed_requests_total",
                                  "Valid requests of clients that got an error")),
       rejected_(metrics.AddCounter("tholos_rejected_requests_total",
-                                   "Requests of clients that were invalid or not permitted")) {}
+                                   "Requests of clients that were invalid or not permitted")),
+      refused_connections_(metrics.AddCounter("tholos_refused_connections_total",
+                                              "Connections of drivers and gRPC clients that were "
+                                              "closed at once, because there were too many")) {}
 
 int64_t FailureLog::Advance() {
   const int64_t step = clock_.Now().nanos / kFailureStepNanos;

@@ -29,6 +29,9 @@ class FailureLog {
   }
   // An entry ends after an hour without a failure. `last_minute` covers 60 to 70 seconds.
   std::vector<Failures> Read();
+  // A port has closed a client's new connection at once, because it has too many.
+  void NoteRefusedConnection() { refused_connections_.Add(); }
+  uint64_t refused_connections() const { return refused_connections_.value(); }
   uint64_t total() const { return failed_.value() + rejected_.value(); }
 
  private:
@@ -44,6 +47,7 @@ class FailureLog {
   const base::Clock& clock_;
   base::Counter& failed_;
   base::Counter& rejected_;
+  base::Counter& refused_connections_;
   std::mutex mutex_;
   int64_t step_ = 0;
   std::map<std::pair<std::string, std::string>, Entry> entries_;  // by kind and qualified table

@@ -124,6 +124,46 @@ void History::Note(HistoryEvent event) {
   has_news_ = true;
 }
 
+void History::NoteRingChanges(int64_t seconds, const ring::ClusterState& state) {
+  const Inventory before = std::exchange(members_, InventoryOf(state));
+  const auto status_in = [](const Inventory& members, const std::string& name) {
+    const std::string text = members.contains(name) ? members.at(name) : "gone";
+    return text.substr(0, text.find(' '));
+  };
+  std::vector<std::string> moved;
+  for (const std::string& name : ChangedNames(before, members_)) {
+    const std::string status = status_in(members_, name);
+    if (status == status_in(before, name)) {
+      moved.push_back(name);
+    } else {
+      Note({seconds, "ring", base::StrCat(name, " is ", status)});
+    }
+  }
+  if (!moved.empty())
+    Note({seconds, "ring", "the tokens of " + absl::StrJoin(moved, ", ") + " changed"});
+}
+
+// A node that stays down, or whose disk hangs, cannot record that itself.
+void History::NoteOutages(int64_t seconds) {
+  constexpr char kDown[] = " is down";
+  const auto before = std::exchange(outages_, {});
+  for (const PeerView& peer : node_.Peers()) {
+    const gossip::HealthNotice& health = peer.health;
+    std::string outage = peer.alive || health.withdrawn ? "" : kDown;
+    if (health.withdrawn || health.troubles.any()) outage = ": " + health.Describe();
+    const auto known = before.find(peer.info.id);
+    if (known == before.end() && outage == kDown) continue;
+    outages_[peer.info.id] = outage;
+    const std::string earlier = known == before.end() ? "" : known->second;
+    if (outage == earlier) continue;
+    const std::string address = peer.info.internode.ToString();
+    if (earlier == kDown) Note({seconds, "ring", address + " is up"});
+    if (!outage.empty()) Note({seconds, outage == kDown ? "ring" : "health", address + outage});
+    if (outage.empty() && earlier != kDown)
+      Note({seconds, "health", address + " is healthy again"});
+  }
+}
+
 void History::NoteChanges(int64_t seconds) {
   const ring::ClusterState::Ptr state = node_.cluster();
   if (const data::Schema::Ptr old = std::exchange(schema_, state->schema_ptr()); old != schema_) {
@@ -136,20 +176,8 @@ void History::NoteChanges(int64_t seconds) {
             names[0].substr(0, names[0].find('.'))});
     }
   }
-  const Inventory members = std::exchange(members_, InventoryOf(*state));
-  if (const auto names = ChangedNames(members, members_); !names.empty()) {
-    const std::string text = members_.contains(names[0]) ? members_[names[0]] : "gone";
-    Note({seconds, "ring", names[0] + " is " + text.substr(0, text.find(' ')) + AndOthers(names)});
-  }
-  // A node that stays down cannot report its own end.
-  const std::set<ring::NodeId> were_alive = std::exchange(alive_, {});
-  for (const auto& [id, peer] : state->nodes()) {
-    if (id == node_.id() || node_.liveness().IsAlive(id)) {
-      alive_.insert(id);
-    } else if (were_alive.contains(id)) {
-      Note({seconds, "ring", peer.internode.ToString() + " is down"});
-    }
-  }
+  NoteRingChanges(seconds, *state);
+  NoteOutages(seconds);
   const Inventory settings =
       std::exchange(settings_, WithStoredSettings(options_.changed_settings(), node_));
   for (const std::string& name : ChangedNames(settings, settings_))

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +42,8 @@ class History {
  private:
   void Note(HistoryEvent event);
   void NoteChanges(int64_t seconds);
+  void NoteRingChanges(int64_t seconds, const ring::ClusterState& state);
+  void NoteOutages(int64_t seconds);
   base::Task<void> Save(bool running);
 
   ClusterMember& node_;
@@ -59,7 +60,8 @@ class History {
   data::Schema::Ptr schema_;
   std::map<std::string, std::string> members_;
   std::map<std::string, std::string> settings_;
-  std::set<ring::NodeId> alive_;
+  // It is empty for a node that is well. A node that has not been up since this one started is missing.
+  std::map<ring::NodeId, std::string> outages_;
 };
 
 }  // namespace tholos::node::monitor

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/time.h"
+
 namespace tholos::node {
 
 struct HostFacts {
@@ -14,6 +16,7 @@ struct HostFacts {
   std::map<std::string, int64_t> certificate_expiry_seconds;  // by file; 0: unreadable
   std::vector<std::string> open;  // WhatIsOpen (config.h), unless the node listens on loopback
   std::vector<std::string> certificate_hosts;  // of node.crt
+  absl::Duration log_stalled_for;
   bool native_port_closed = false;
   bool loopback = false;
   bool asks_for_passwords = false;

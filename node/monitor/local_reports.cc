@@ -6,6 +6,7 @@
 #include "cql/text.h"
 #include "data/schema/stored_tables.h"
 #include "data/types/quote_name.h"
+#include "node/monitor/table_metrics.h"
 #include "node/node_options.h"
 #include "repair/service.h"
 #include "storage/upkeep.h"
@@ -95,6 +96,9 @@ void LocalReports::Start(base::JobRunner& jobs) {
              this, cql::RequestTotals());
   jobs.Start({.name = "monitor.metrics", .period = absl::Seconds(30), .at_once = true},
              &LocalReports::SampleMetrics, this, base::MetricSums(""));
+  if (options_.host_facts)
+    jobs.Start({.name = "monitor.table_metrics", .period = absl::Seconds(10), .at_once = true},
+               PublishTableMetrics, this);
 }
 
 base::Task<void> LocalReports::SampleMetrics(base::MetricSums& latest) {
@@ -175,9 +179,14 @@ base::Task<absl::StatusOr<Report>> LocalReports::Tables() {
     const auto stats = co_await parts_.engine.Stats(table->id);
     if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
     if (!stats.ok()) co_return stats.status();
-    add({owner->id, stats->sstable_bytes + stats->dropped_bytes, stats->memtable_bytes,
-         stats->sstables, stats->pending_compactions, stats->partition_bytes.max(),
-         stats->tombstones});
+    add({.id = owner->id,
+         .disk_bytes = stats->sstable_bytes + stats->dropped_bytes,
+         .memtable_bytes = stats->memtable_bytes,
+         .sstables = stats->sstables,
+         .pending_compactions = stats->pending_compactions,
+         .partition_bytes_max = stats->partition_bytes.max(),
+         .tombstones = stats->tombstones,
+         .rows = owner->id == table->id ? stats->rows : 0});
   }
   for (const repair::TableStatus& status : co_await parts_.repair.Status()) {
     const auto table = state->schema().FindTable(status.keyspace, status.table);

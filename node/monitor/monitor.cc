@@ -10,6 +10,7 @@
 #include "node/monitor/ring_checks.h"
 #include "node/monitor/view_rows.h"
 #include "node/node_options.h"
+#include "ring/features.h"
 #include "rpc/verbs/report.h"
 #include "rpc/verbs/statements.h"
 
@@ -30,8 +31,12 @@ absl::StatusOr<Report> ReportIn(std::string_view body) {
   return std::move(response.report);
 }
 
-absl::StatusOr<Report> DecodeReport(View view, std::string_view body, bool with_roles) {
-  if (with_roles) {
+absl::StatusOr<Report> DecodeReport(View view, std::string_view body, bool has_details) {
+  if (has_details && view == View::kTableStatus) {
+    THOLOS_ASSIGN_OR_RETURN(auto counted, backup::DecodeRecord<ReportWithRows>(body, "its report"));
+    return std::move(counted).Unpack();
+  }
+  if (has_details) {
     THOLOS_ASSIGN_OR_RETURN(auto named, backup::DecodeRecord<ReportWithRoles>(body, "its report"));
     return std::move(named).Unpack();
   }
@@ -141,6 +146,8 @@ base::Task<absl::StatusOr<std::string>> Monitor::Respond(rpc::Incoming request) 
       const Report report,
       co_await base::RunOn(local_.deps().executor.shard(0),
                            OwnReport(static_cast<View>(view), request.deadline)));
+  if (view != number && static_cast<View>(view) == View::kTableStatus)
+    co_return backup::EncodeRecord(ReportWithRows::Pack(report));
   if (view != number) co_return backup::EncodeRecord(ReportWithRoles::Pack(report));
   if (static_cast<View>(view) == View::kJobs)
     co_return backup::EncodeRecord(ReportWithJobs{report});
@@ -155,17 +162,20 @@ base::Task<absl::StatusOr<Report>> Monitor::Ask(ring::NodeInfo node, View view,
                                                 base::Deadline deadline) {
   if (node.id == local_.node().id()) co_return co_await OwnReport(view, deadline);
   if (!local_.node().liveness().IsAlive(node.id)) co_return absl::UnavailableError("it is down");
-  const bool with_roles = view <= View::kSlowQueries;
+  const bool has_details =
+      view <= View::kSlowQueries ||
+      (view == View::kTableStatus &&
+       feature::kViewDetails.IsOnAt(local_.node().cluster()->transition().format_level));
   const auto body = co_await local_.deps().transport.Call(
       {.to = node.internode,
        .verb = rpc::kReportVerb,
        .body = backup::EncodeRecord(static_cast<uint64_t>(view) |
-                                    (with_roles ? ReportWithRoles::kRequestBit : 0))},
+                                    (has_details ? ReportWithRoles::kRequestBit : 0))},
       deadline);
   if (absl::IsUnimplemented(body.status()))
     co_return absl::UnimplementedError("it runs an earlier release");
   if (!body.ok()) co_return body.status();
-  THOLOS_CO_ASSIGN_OR_RETURN(Report report, DecodeReport(view, *body, with_roles));
+  THOLOS_CO_ASSIGN_OR_RETURN(Report report, DecodeReport(view, *body, has_details));
   if (report.responders.size() != 1 || report.responders[0].id != node.id)
     co_return absl::UnavailableError("another node has its address");
   co_return report;

@@ -6,6 +6,7 @@
 #include "backup/text.h"
 #include "cluster/metadata_log.h"
 #include "cql/auth/roles.h"
+#include "gossip/gossiper.h"
 #include "node/health/health.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
@@ -16,8 +17,21 @@ namespace {
 
 void CheckPeersAreUp(Examination& exam) {
   for (const PeerView& peer : exam.node.Peers()) {
-    if (const std::string sickness = peer.health.Describe(); !sickness.empty()) {
-      exam.Add({peer.health.can_write() ? Finding::kNotice : Finding::kCritical,
+    if (peer.health.troubles.refuses_connections) {
+      exam.Add({Finding::kCritical,
+                "connections_refused",
+                peer.info.internode.ToString(),
+                "it refuses new connections of clients, because it has too many for its file "
+                "descriptors",
+                "Find the application that holds them, or raise the node's limit of open files "
+                "(docs/runbooks/requests-fail.md#refused-connections).",
+                {OnHost(peer.info.internode,
+                        "tholos --host /var/lib/tholos/tholos.sock nodetool clientstats")}});
+    }
+    if (const std::string sickness = peer.health.DescribeStorage(); !sickness.empty()) {
+      const uint8_t severity =
+          peer.health.troubles.flushes_fail ? Finding::kWarning : Finding::kNotice;
+      exam.Add({peer.health.can_write() ? severity : Finding::kCritical,
                 "disk_sick",
                 peer.info.internode.ToString(),
                 sickness,
@@ -37,6 +51,38 @@ void CheckPeersAreUp(Examination& exam) {
          "(docs/runbooks/dead-node.md).",
          {StartCommand(peer.info.internode)}});
   }
+}
+
+// A node with bad links to most of its peers is the likely cause itself.
+void CheckLinks(Examination& exam) {
+  std::map<base::Endpoint, gossip::LinkQuality::Summary> bad;
+  for (const auto& [id, peer] : exam.state->nodes()) {
+    if (const auto link = exam.parts.health.context.gossiper.LinkTo(id); link.is_bad())
+      bad[peer.internode] = link;
+  }
+  const bool is_own = bad.size() > 1 && 2 * bad.size() >= exam.state->nodes().size();
+  for (const auto& [peer, link] : bad) {
+    exam.Add({Finding::kWarning,
+              "bad_link",
+              (is_own ? exam.self : peer).ToString(),
+              base::StrCat(link.bad_calls, " of ", link.calls, " calls from ", exam.self.ToString(),
+                           " to ", peer.ToString(), " were lost or late in the last minute"),
+              "Check the network for packet loss, and both machines for pauses "
+              "(docs/runbooks/requests-fail.md#bad-links).",
+              {OnHost(exam.self, "ping -c 20 " + ShellWord(peer.host))}});
+  }
+}
+
+void CheckLogReader(Examination& exam) {
+  if (exam.host.log_stalled_for < absl::Seconds(10)) return;
+  exam.Add({Finding::kWarning,
+            "log_stalled",
+            "",
+            "nobody has read its log for " +
+                absl::FormatDuration(absl::Trunc(exam.host.log_stalled_for, absl::Seconds(1))),
+            "Check the journal or the container's log driver. The node goes on, and drops lines "
+            "beyond 1 MiB.",
+            {}});
 }
 
 void CheckFormatHold(Examination& exam) {
@@ -202,6 +248,8 @@ void CheckLogShipping(Examination& exam) {
 
 base::Task<void> CheckNode(Examination* exam) {
   CheckPeersAreUp(*exam);
+  CheckLinks(*exam);
+  CheckLogReader(*exam);
   CheckFormatHold(*exam);
   CheckWallClock(*exam);
   CheckCertificateExpiry(*exam);

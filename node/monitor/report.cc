@@ -78,6 +78,7 @@ void TableSummary::Merge(const TableSummary& other) {
   pending_compactions += other.pending_compactions;
   partition_bytes_max = std::max(partition_bytes_max, other.partition_bytes_max);
   tombstones += other.tombstones;
+  rows += other.rows;
   horizon_seconds = std::min(horizon_seconds, other.horizon_seconds);
   overdue |= other.overdue;
 }
@@ -95,6 +96,18 @@ Report ReportWithRoles::Unpack() && {
     report.statements[i].roles = std::move(of_statements[i]);
   for (size_t i = 0; i < std::min(of_slow.size(), report.slow.size()); ++i)
     report.slow[i].role = std::move(of_slow[i]);
+  return std::move(report);
+}
+
+ReportWithRows ReportWithRows::Pack(Report report) {
+  ReportWithRows packed{std::move(report)};
+  for (const TableSummary& table : packed.report.tables) packed.of_tables.push_back(table.rows);
+  return packed;
+}
+
+Report ReportWithRows::Unpack() && {
+  for (size_t i = 0; i < std::min(of_tables.size(), report.tables.size()); ++i)
+    report.tables[i].rows = of_tables[i];
   return std::move(report);
 }
 

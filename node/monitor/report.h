@@ -78,7 +78,7 @@ struct HistorySample {
 
 struct HistoryEvent {
   int64_t seconds = 0;
-  std::string kind;  // start, stop, crash, ring, schema or settings
+  std::string kind;  // start, stop, crash, ring, health, schema or settings
   std::string description;
   std::string keyspace;            // If set, a role needs SELECT to see the event.
   std::vector<std::string> nodes;  // that recorded it
@@ -134,6 +134,7 @@ struct TableSummary {
   int64_t horizon_seconds =
       INT64_MAX;  // 0: never repaired; INT64_MAX: no other node has the ranges
   bool overdue = false;
+  uint64_t rows = 0;  // in SSTables; only a ReportWithRows has it
   void Merge(const TableSummary& other);
   static auto Fields(auto& m) {
     return std::tie(m.id, m.disk_bytes, m.memtable_bytes, m.sstables, m.pending_compactions,
@@ -206,6 +207,16 @@ struct ReportWithRoles {
   std::vector<std::vector<std::string>> of_statements;
   std::vector<std::string> of_slow;
   static auto Fields(auto& m) { return std::tie(m.report, m.of_statements, m.of_slow); }
+};
+
+// The response to kTableStatus if the request has ReportWithRoles::kRequestBit.
+struct ReportWithRows {
+  static ReportWithRows Pack(Report report);
+  Report Unpack() &&;
+
+  Report report;
+  std::vector<uint64_t> of_tables;
+  static auto Fields(auto& m) { return std::tie(m.report, m.of_tables); }
 };
 
 }  // namespace tholos::node::monitor

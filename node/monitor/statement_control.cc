@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "cql/auth/roles.h"
 #include "cql/statistics/normalize.h"
+#include "ring/features.h"
 #include "rpc/verbs/statements.h"
 
 namespace tholos::node::monitor {
@@ -21,6 +22,21 @@ constexpr absl::Duration kSupervisionPeriod = absl::Milliseconds(250);
 constexpr absl::Duration kControlTimeout = absl::Seconds(3);
 constexpr size_t kListedMax = 2000;
 
+struct ListedDetails {
+  uint64_t scan_id = 0;  // 0: the details were not sent
+  std::string keyspace;
+  std::string table;
+  static auto Fields(auto& m) { return std::tie(m.scan_id, m.keyspace, m.table); }
+};
+
+ListedDetails DetailsOf(const cql::RunningStatement& statement) {
+  const cql::auth::Needs* needs = statement.facts().needs;
+  if (needs == nullptr || needs->all.empty()) return {statement.scan_id()};
+  const auto first = cql::auth::Resource::FromStored(needs->all[0].granted_on[0])
+                         .value_or(cql::auth::Resource::AllKeyspaces());
+  return {statement.scan_id(), first.keyspace, first.name};
+}
+
 struct ListedStatement {
   uint64_t id = 0;
   uint64_t age_nanos = 0;
@@ -29,6 +45,7 @@ struct ListedStatement {
   std::string role;
   std::string client;
   std::string node;
+  ListedDetails details;  // sent apart
   static auto Fields(auto& m) {
     return std::tie(m.id, m.age_nanos, m.is_read, m.query, m.role, m.client, m.node);
   }
@@ -44,10 +61,11 @@ struct StatementControl::Shard {
 
 // Both are records of backup/codec.h.
 struct StatementControl::Request {
-  static constexpr uint8_t kList = 1;     // all but `id`
-  static constexpr uint8_t kCancel = 2;   // by `id` and `role`
-  static constexpr uint8_t kMeasure = 3;  // the time spent on `ids`
-  static constexpr uint8_t kEnd = 4;      // the work for `ids`
+  static constexpr uint8_t kList = 1;         // all but `id`
+  static constexpr uint8_t kCancel = 2;       // by `id` and `role`
+  static constexpr uint8_t kMeasure = 3;      // the time spent on `ids`
+  static constexpr uint8_t kEnd = 4;          // the work for `ids`
+  static constexpr uint8_t kListDetails = 5;  // as kList
   uint8_t action = 0;
   uint64_t id = 0;
   std::string role;
@@ -74,6 +92,26 @@ struct StatementControl::Response {
     }
     nanos.resize(std::max(nanos.size(), other.nanos.size()));
     for (size_t i = 0; i < other.nanos.size(); ++i) nanos[i] += other.nanos[i];
+  }
+};
+
+// The response to kListDetails.
+struct StatementControl::DetailedResponse {
+  Response response;
+  std::vector<ListedDetails> details;  // for each of `oldest`
+  static auto Fields(auto& m) { return std::tie(m.response, m.details); }
+
+  static std::string Encode(Response response) {
+    DetailedResponse all{std::move(response)};
+    for (const ListedStatement& each : all.response.oldest) all.details.push_back(each.details);
+    return backup::EncodeRecord(all);
+  }
+  static absl::StatusOr<Response> Decode(std::string_view body) {
+    THOLOS_ASSIGN_OR_RETURN(auto all,
+                            backup::DecodeRecord<DetailedResponse>(body, "its statements"));
+    for (size_t i = 0; i < std::min(all.details.size(), all.response.oldest.size()); ++i)
+      all.response.oldest[i].details = std::move(all.details[i]);
+    return std::move(all.response);
   }
 };
 
@@ -115,8 +153,11 @@ base::Task<void> StatementControl::Stop() {
 }
 
 base::Task<cql::ClusterViewRows> StatementControl::Rows(base::Deadline deadline) {
-  Response listed = co_await AskCluster(
-      {.action = Request::kList, .id = base::CurrentOwner().statement}, deadline);
+  const bool has_details = feature::kViewDetails.IsOnAt(node_.cluster()->transition().format_level);
+  Response listed =
+      co_await AskCluster({.action = has_details ? Request::kListDetails : Request::kList,
+                           .id = base::CurrentOwner().statement},
+                          deadline);
   Request measure{.action = Request::kMeasure};
   for (const ListedStatement& statement : listed.oldest) measure.ids.push_back(statement.id);
   Response measured;
@@ -128,7 +169,10 @@ base::Task<cql::ClusterViewRows> StatementControl::Rows(base::Deadline deadline)
                                 listed.warnings.empty() ? measured.warnings : listed.warnings};
   for (const ListedStatement& statement : listed.oldest) {
     const uint64_t nanos = measured.nanos[view.rows.size()];
-    view.rows.push_back({{"id", absl::StrFormat("%016x", statement.id)},
+    const auto& [scan_id, keyspace, table] = statement.details;
+    view.rows.push_back({{"id", absl::StrFormat("%016x", scan_id != 0 ? scan_id : statement.id)},
+                         {"keyspace_name", keyspace},
+                         {"table_name", table},
                          {"age_ms", millis(statement.age_nanos)},
                          {"cancellable", data::EncodeBoolean(statement.is_read)},
                          {"client", statement.client},
@@ -148,6 +192,8 @@ base::Task<cql::CancelOutcome> StatementControl::Cancel(cql::CancelFilter filter
                                                         base::Deadline deadline) {
   Response all = co_await AskCluster(
       {.action = Request::kCancel, .id = filter.id, .role = filter.role}, deadline);
+  // Several shards may have seen pages of one scan.
+  if (filter.id != 0) all.reads = std::min<uint64_t>(all.reads, 1);
   co_return cql::CancelOutcome{all.reads, all.others, std::move(all.warnings)};
 }
 
@@ -173,8 +219,10 @@ base::Task<void> StatementControl::AskNode(ring::NodeInfo node, const Request* r
                                           .verb = rpc::kStatementsVerb,
                                           .body = backup::EncodeRecord(*request)},
                                          deadline);
-  auto response =
-      body.ok() ? backup::DecodeRecord<Response>(*body, "its statements") : body.status();
+  auto response = !body.ok() ? body.status()
+                  : request->action == Request::kListDetails
+                      ? DetailedResponse::Decode(*body)
+                      : backup::DecodeRecord<Response>(*body, "its statements");
   if (response.ok()) co_return all->Merge(*std::move(response));
   all->warnings.push_back(base::StrCat("the statements of ", node.internode.ToString(),
                                        " are missing: ", response.status().message()));
@@ -183,9 +231,12 @@ base::Task<void> StatementControl::AskNode(ring::NodeInfo node, const Request* r
 base::Task<absl::StatusOr<std::string>> StatementControl::Respond(rpc::Incoming message) {
   THOLOS_CO_ASSIGN_OR_RETURN(
       Request request, backup::DecodeRecord<Request>(message.body, "the request about statements"));
-  if (request.action < Request::kList || request.action > Request::kEnd)
+  if (request.action < Request::kList || request.action > Request::kListDetails)
     co_return absl::UnimplementedError("an unknown action");
-  co_return backup::EncodeRecord(co_await AskShards(std::move(request)));
+  const bool has_details = request.action == Request::kListDetails;
+  Response response = co_await AskShards(std::move(request));
+  co_return has_details ? DetailedResponse::Encode(std::move(response))
+                        : backup::EncodeRecord(response);
 }
 
 base::Task<StatementControl::Response> StatementControl::AskShards(Request request) {
@@ -214,22 +265,29 @@ base::Task<StatementControl::Response> StatementControl::AskShard(Shard* shard,
     if (request->action == Request::kEnd) ledger.Cancel(id);
     if (request->action == Request::kMeasure) response.nanos.push_back(ledger.NanosOf(id));
   }
-  if (request->action > Request::kCancel) co_return response;
-  const bool lists = request->action == Request::kList;
-  const int64_t now = deps_.clock.Now().nanos;
+  const bool lists = request->action == Request::kList || request->action == Request::kListDetails;
+  if (!lists && request->action != Request::kCancel) co_return response;
+  const cql::CancelFilter filter{request->id, request->role};
+  const base::MonotonicTime now = deps_.clock.Now();
   for (cql::RunningStatement* each = shard->running.oldest(); each != nullptr;
        each = each->next()) {
     const cql::RunningStatement::Facts& facts = each->facts();
-    if (request->id != 0 && (each->id() == request->id) == lists) continue;
-    if (!request->role.empty() && facts.role != request->role) continue;
+    if (lists ? each->id() == request->id : !filter.Matches(each->scan_id(), facts.role)) continue;
     ++(each->is_read() ? response.reads : response.others);
-    // No driver repeats a statement after this kind of error.
-    if (!lists && each->is_read())
-      each->Cancel(base::InvalidRequest("the statement was cancelled with CANCEL"));
-    if (lists && response.oldest.size() < kListedMax)
-      response.oldest.push_back({each->id(), static_cast<uint64_t>(now - facts.began.nanos),
-                                 each->is_read(), std::string(facts.text), std::string(facts.role),
-                                 std::string(facts.client)});
+    if (!lists && each->is_read()) each->Cancel(cql::CancelledByStatement());
+    if (!lists || response.oldest.size() == kListedMax) continue;
+    each->NoteListed();
+    response.oldest.push_back({.id = each->id(),
+                               .age_nanos = static_cast<uint64_t>(now.nanos - facts.began.nanos),
+                               .is_read = each->is_read(),
+                               .query = std::string(facts.text),
+                               .role = std::string(facts.role),
+                               .client = std::string(facts.client),
+                               .details = DetailsOf(*each)});
+  }
+  if (!lists && filter.id != 0) {
+    if (shard->running.HasPaused(filter)) ++response.reads;
+    shard->running.CancelLaterPages(filter, now);
   }
   co_return response;
 }

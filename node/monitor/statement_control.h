@@ -38,6 +38,7 @@ class StatementControl {
   struct Shard;
   struct Request;
   struct Response;
+  struct DetailedResponse;
 
   base::Task<Response> AskCluster(Request request, base::Deadline deadline);
   base::Task<void> AskNode(ring::NodeInfo node, const Request* request, base::Deadline deadline,

@@ -31,7 +31,7 @@ void CheckFailures(Examination& exam, std::vector<Failures> all, uint64_t reques
   std::ranges::stable_sort(all, std::greater(), &Failures::last_minute);
   for (const auto& [kind, count] : by_kind) {
     const Failures& most = *std::ranges::find(all, kind, &Failures::kind);
-    const bool is_outage = !rejections && count >= std::max<uint64_t>(10, requests / 2);
+    const bool is_outage = !rejections && count >= std::max<uint64_t>(10, requests / 4);
     exam.Add(
         {is_outage ? Finding::kCritical : Finding::kWarning,
          rejections ? "rejected_requests" : "failing_requests",

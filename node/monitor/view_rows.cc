@@ -9,6 +9,7 @@
 #include "data/schema/stored_tables.h"
 #include "data/schema/tombstone_gc.h"
 #include "node/monitor/local_reports.h"
+#include "ring/features.h"
 
 namespace tholos::node::monitor {
 namespace {
@@ -99,6 +100,17 @@ Cells CellsOf(const TableSummary& table, const backup::Schedule& backups) {
   return row;
 }
 
+// There is none unless all nodes have counted.
+std::optional<uint64_t> RowsEstimate(const Report& report, const TableSummary& summary,
+                                     const ring::ClusterState& state) {
+  const auto table = state.schema().FindTable(summary.id);
+  if (table == nullptr || report.responders.size() < state.nodes().size() ||
+      !feature::kViewDetails.IsOnAt(state.transition().format_level))
+    return std::nullopt;
+  const uint64_t replicas = state.ReplicationFactor(table->keyspace).value_or(1);
+  return summary.rows / std::max<uint64_t>(1, std::min<uint64_t>(replicas, state.nodes().size()));
+}
+
 // These cells decide which roles see the row.
 void AddTableCells(const std::string& keyspace, const std::string& table, Cells* row) {
   if (!keyspace.empty())
@@ -164,6 +176,9 @@ Cells CellsOf(const PeerView& peer, const ring::ClusterState& state) {
                          [](data::Token token) { return base::StrCat(token); });
   Cells row = {{"host_id", node.id.ToString()},
                {"address", node.internode.ToString()},
+               {"client_address", node.client.ToString()},
+               {"sickness", peer.health.Describe()},
+               {"withdrawn", data::EncodeBoolean(peer.health.withdrawn)},
                {"datacenter", node.datacenter},
                {"rack", node.rack},
                {"state", std::string(ring::NodeStatusName(node.status))},
@@ -235,7 +250,12 @@ cql::ClusterViewRows RowsOfReport(View view, const Report& report, ClusterMember
   for (const auto& [name, bytes, address] : report.large)
     add_of_table(name.table, &name, {{"size_bytes", CountCell(bytes)}, {"node", address}});
   const backup::Schedule backups = backup::Schedule::Of(*node.metadata().metadata());
-  for (const auto& table : report.tables) add_of_table(table.id, nullptr, CellsOf(table, backups));
+  for (const auto& table : report.tables) {
+    Cells row = CellsOf(table, backups);
+    if (const auto count = RowsEstimate(report, table, *state))
+      row["rows_estimate"] = CountCell(*count);
+    add_of_table(table.id, nullptr, std::move(row));
+  }
   for (const auto& [id, flushed] : report.written) {
     if (const auto table = node.cluster()->schema().FindTable(id); table != nullptr)
       add_of_table(

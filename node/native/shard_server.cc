@@ -15,6 +15,7 @@
 #include "base/real/threads.h"
 #include "base/strings.h"
 #include "node/descriptors.h"
+#include "node/monitor/failure_log.h"
 
 namespace tholos::node::native {
 namespace {
@@ -141,6 +142,7 @@ void ShardServer::Accept(int fd) {
   if (shared_.connections.fetch_add(1) >= options_.connections_max || IsReservedDescriptor(fd)) {
     shared_.connections.fetch_sub(1);
     metrics_.refused->Add();
+    if (deps_.failures != nullptr) deps_.failures->NoteRefusedConnection();
     close(fd);
     return;
   }

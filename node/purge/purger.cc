@@ -75,11 +75,15 @@ Purger::Purger(const PurgeContext& context) : context_(context) {
 
 void Purger::Start() {
   const base::WorkOwner owner = base::WorkOwner::Maintenance();
-  context_.jobs.Start({.name = "node.purge", .period = absl::Minutes(1), .owner = owner},
-                      &Purger::PurgeByOption, this);
   context_.jobs.Start(
-      {.name = "paxos.sweep", .period = absl::Hours(6), .retry = absl::Minutes(10), .owner = owner},
-      &Purger::SweepPaxosState, this);
+      {.name = "node.purge", .is_bulk = true, .period = absl::Minutes(1), .owner = owner},
+      &Purger::PurgeByOption, this);
+  context_.jobs.Start({.name = "paxos.sweep",
+                       .is_bulk = true,
+                       .period = absl::Hours(6),
+                       .retry = absl::Minutes(10),
+                       .owner = owner},
+                      &Purger::SweepPaxosState, this);
 }
 
 absl::Status Purger::CheckCluster(const PurgeRequest& request) const {

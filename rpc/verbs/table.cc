@@ -12,6 +12,7 @@
 #include "rpc/verbs/health.h"
 #include "rpc/verbs/hold.h"
 #include "rpc/verbs/log_hash.h"
+#include "rpc/verbs/log_relay.h"
 #include "rpc/verbs/prepare_accept.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/purge.h"
@@ -100,6 +101,10 @@ constexpr VerbRow kVerbRows[] = {
     {kPurgeVerb, "PURGE", VerbClass::kBulk},
     {kPurgeReportVerb, "PURGE_REPORT", VerbClass::kBulk},
     {kStartCheckVerb, "START_CHECK", VerbClass::kUrgent},
+    {kTrialWriteVerb, "TRIAL_WRITE", VerbClass::kBulk},
+    {kLogRelayProposeVerb, "LOG_RELAY_PROPOSE", VerbClass::kUrgent},
+    {kLogRelayReadVerb, "LOG_RELAY_READ", VerbClass::kUrgent},
+    {kRestartCheckVerb, "RESTART_CHECK", VerbClass::kUrgent},
 };
 
 constexpr bool VerbNumbersAreUnique() {

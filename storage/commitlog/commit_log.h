@@ -167,6 +167,9 @@ class CommitLog {
   // The caller needs no record before `position` any more.
   base::Task<void> Discard(LogPosition position) { return pool_.Discard(position.segment); }
 
+  // OK: the next segment is ready.
+  base::Task<absl::Status> PrepareSegment() { return pool_.Prepare(); }
+
   // Goes on in a new file, and recycles none of the present ones. Returns the last id of those.
   base::Task<absl::StatusOr<uint64_t>> Renew();
   absl::Status CheckRemoved(uint64_t last_id) const { return pool_.CheckRemoved(last_id); }

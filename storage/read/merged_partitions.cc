@@ -95,9 +95,14 @@ void MergedRows::AddRun(const SortedRun& run) {
 
 void MergedRows::Open(const ViewedFile& file, data::TokenRange range, Input* input) {
   const sstable::TableMetadata& metadata = file.table->metadata();
-  input->cursor = std::make_unique<sstable::TableSource>(
+  auto source = std::make_unique<sstable::TableSource>(
       file.table, selection_,
-      sstable::TableSource::Options{range, options_.pattern, read_ahead_bytes_max_});
+      sstable::TableSource::Options{.range = range,
+                                    .pattern = options_.pattern,
+                                    .read_ahead_bytes_max = read_ahead_bytes_max_,
+                                    .defers_static_rows = options_.keeps_static_rows_encoded});
+  input->file = source.get();
+  input->cursor = std::move(source);
   input->newest = metadata.statistics.max_timestamp;
   input->may_have_dropped_cells = dropped_.MayBeIn(metadata.file_id, file.live.written_as);
   moving_.push_back(input);
@@ -112,6 +117,7 @@ bool MergedRows::OpenIfItHasTheKey(const ViewedFile& file) {
 
 void MergedRows::AwaitNextPiece(Input* run) {
   run->cursor.reset();
+  run->file = nullptr;
   if (run->later_pieces.empty()) return;
   unreached_.push_back({.token = run->later_pieces.front().tokens.first, .run = run});
   std::ranges::push_heap(unreached_, std::greater(), &Unreached::token);
@@ -191,12 +197,41 @@ data::Step MergedRows::NextPartition() {
     members_.push_back(member);
     moving_.push_back(member);
   }
+  if (options_.keeps_static_rows_encoded) {
+    error_ = TakeStaticBodies();
+    if (!error_.ok()) return data::Step::kWait;
+  }
   TakeHeaders();
   THOLOS_COSTLY_CHECK(members_.empty() || selection_.Selects(header_->key))
       << "a merge has a partition that was not asked for";
   range_deletion_ = {};
   covering_ = header_->deletion;
   return data::Step::kPartition;
+}
+
+// A static row stays encoded if no other input has a part of it or a tombstone over it, and it has no dropped cell.
+absl::Status MergedRows::TakeStaticBodies() {
+  static_body_ = {};
+  const auto has_body = [](const Input* input) {
+    return input->file != nullptr && !input->file->static_body().empty();
+  };
+  const auto first = std::ranges::find_if(members_, has_body);
+  if (first == members_.end()) return absl::OkStatus();
+  const auto takes_part = [&](const Input* input) {
+    const data::PartitionHeader& header = input->cursor->partition();
+    return input != *first &&
+           (has_body(input) || header.static_row.has_value() || !header.deletion.live());
+  };
+  const std::string_view body = (*first)->file->static_body();
+  if (std::ranges::none_of(members_, takes_part) &&
+      !((*first)->may_have_dropped_cells && dropped_.MayBeInBody(body))) {
+    static_body_ = body;
+    source_ = *first;
+    return absl::OkStatus();
+  }
+  for (const Input* member : members_)
+    if (has_body(member)) THOLOS_RETURN_IF_ERROR(member->file->DecodeStaticRow());
+  return absl::OkStatus();
 }
 
 // Memtables and SSTables are canonical, so the header of one alone needs no merge.

@@ -31,6 +31,10 @@
 #include "storage/shards/range_view.h"
 #include "storage/shards/table_view.h"
 
+namespace tholos::sstable {
+class TableSource;
+}  // namespace tholos::sstable
+
 namespace tholos::storage {
 
 // It is used like a data::RowCursor, except that NextItem may also return kSkipped. So each call does a bounded amount of work.
@@ -40,6 +44,8 @@ class MergedRows {
     sstable::ReadPattern pattern = sstable::ReadPattern::kRandom;
     base::SeededBugs faults = {};
     uint64_t read_ahead_bytes = kSharedReadAheadBytes;  // of a range, for all files together
+    // A static row that needs no merge is given by static_body(), and not by partition().
+    bool keeps_static_rows_encoded = false;
   };
   // `selection` outlives it.
   MergedRows(const data::Selection& selection, data::DroppedCells dropped, const Options& options);
@@ -56,6 +62,8 @@ class MergedRows {
   absl::Status MalformedRow() const;
 
   const data::PartitionHeader& partition() const { return *header_; }
+  // It is empty or unchecked, and valid until NextItem.
+  std::string_view static_body() const { return static_body_; }
   std::string_view clustering() const { return clustering_; }
   std::string_view body() const { return body_; }
   const data::Deletion& deletion() const { return range_deletion_; }
@@ -65,6 +73,7 @@ class MergedRows {
  private:
   struct Input {
     std::unique_ptr<data::RowCursor> cursor;
+    sstable::TableSource* file = nullptr;     // the cursor, unless it is a memtable's
     std::span<const FilePiece> later_pieces;  // of its sorted run
     data::Timestamp newest = std::numeric_limits<data::Timestamp>::max();
     data::Deletion range_deletion;  // It is in effect up to `item`.
@@ -100,6 +109,7 @@ class MergedRows {
   void AwaitNextPiece(Input* run);
   void Reach();
   bool AdvancePartitions();
+  absl::Status TakeStaticBodies();
   void TakeHeaders();
 
   // merged_rows.cc
@@ -141,6 +151,7 @@ class MergedRows {
 
   const data::PartitionHeader* header_ = &merged_header_;
   data::PartitionHeader merged_header_;
+  std::string_view static_body_;
   data::Deletion range_deletion_;
   data::Deletion covering_;  // that, or else the partition's tombstone
   std::string_view clustering_;

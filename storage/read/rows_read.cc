@@ -14,6 +14,11 @@ namespace {
 constexpr uint64_t kBytesBetweenChecks = 64 << 10;
 constexpr uint64_t kStepBytes = 256;
 
+MergedRows::Options MergeOptionsFor(const data::ReadCommand& command, MergedRows::Options options) {
+  options.keeps_static_rows_encoded = command.columns.has_value();
+  return options;
+}
+
 }  // namespace
 
 RowsRead::RowsRead(const data::ReadCommand& command, data::DroppedCells dropped,
@@ -21,8 +26,8 @@ RowsRead::RowsRead(const data::ReadCommand& command, data::DroppedCells dropped,
     : options_(options),
       command_(command),
       selection_(data::Selection::Of(command)),
-      rows_(selection_, std::move(dropped), options.merge),
-      writer_(command) {}
+      rows_(selection_, std::move(dropped), MergeOptionsFor(command, options.merge)),
+      writer_(command, options.is_one_row) {}
 
 inline bool RowsRead::IsTurnOver() {
   bytes_since_check_ += kStepBytes;
@@ -42,7 +47,12 @@ RowsRead::Outcome RowsRead::RunTurn() {
     if (!in_partition_) {
       const Step step = rows_.NextPartition();
       if (step != Step::kPartition) return step == Step::kEnd ? Outcome::kDone : Outcome::kWait;
-      writer_.BeginPartition(rows_.partition());
+      bytes_since_check_ += rows_.static_body().size();
+      if (rows_.static_body().empty()) {
+        writer_.BeginPartition(rows_.partition());
+      } else if (!writer_.BeginPartition(rows_.partition(), rows_.static_body())) {
+        return Outcome::kMalformed;
+      }
       in_partition_ = true;
     }
     const Step step = writer_.partition_ended() ? Step::kEnd : rows_.NextItem();

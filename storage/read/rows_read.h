@@ -27,6 +27,7 @@ class RowsRead {
     // A turn also ends after so many rows, changes and partitions. The simulator's clock stands still during a turn.
     uint32_t turn_steps = 8192;
     MergedRows::Options merge = {};
+    bool is_one_row = false;  // as for data::ResultWriter
   };
   // `command` outlives it.
   RowsRead(const data::ReadCommand& command, data::DroppedCells dropped, const Options& options);

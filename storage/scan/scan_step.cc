@@ -277,6 +277,7 @@ void ScanStep::FoldDigest() {
 
 data::ScanResult ScanStep::Finish() {
   if (command_.wants_digest) FoldDigest();
+  result_.tombstones += aggregator_.complex_deletions();
   if (result_.too_large) return std::move(result_);
   result_.groups = aggregator_.TakeGroups();
   result_.partitions = aggregator_.TakePartitions();

@@ -132,17 +132,22 @@ class Client:
             link.close()
         sys.exit(f"{self.name}: no connection reaches shard {shard}")
 
-    def receive(self, link: int) -> bytes:
+    def receive_any(self, link: int) -> tuple[int, bytes]:
+        """Returns the opcode, and the body without warnings."""
         head = self.readers[link].read(9)
         body = self.readers[link].read(int.from_bytes(head[5:], "big"))
-        if head[4] != self.RESULT:
-            sys.exit(f"{self.name}: {body[:200]!r}")
         if not head[1] & self.WARNINGS:
-            return body
+            return head[4], body
         at = 2
         for _ in range(int.from_bytes(body[:2], "big")):
             at += 2 + int.from_bytes(body[at:at + 2], "big")
-        return body[at:]
+        return head[4], body[at:]
+
+    def receive(self, link: int) -> bytes:
+        opcode, body = self.receive_any(link)
+        if opcode != self.RESULT:
+            sys.exit(f"{self.name}: {body[:200]!r}")
+        return body
 
     def call(self, opcode: int, body: bytes) -> bytes:
         self.links[0].sendall(b"\4\0\0\0" + bytes([opcode]) + sized(body))

@@ -6,7 +6,7 @@
 //   next COUNT                at most this many of its rows
 //   copy SELECT INSERT        binds the decoded values of each row
 //   watch SELECT              begins a watch with a snapshot
-//   changes                   the rows of its next response
+//   changes [NUMBER]          the rows of the next response of the first watch, or of another
 //
 // AGENT_LEVEL may be LOCAL_QUORUM or LOCAL_ONE. With AGENT_CA, it uses TLS and logs in as `web` with the contents of AGENT_PASSWORD_FILE.
 #include <cstdlib>
@@ -68,9 +68,11 @@ class Agent {
       statement.page_size = std::stoi(words[1]);
       rows_ = std::make_unique<Rows>(client_.Query(statement));
     } else if (words[0] == "watch") {
-      THOLOS_ASSIGN_OR_RETURN(watcher_, client_.Watch(words.at(1), {.snapshot = true}));
+      THOLOS_ASSIGN_OR_RETURN(auto watcher, client_.Watch(words.at(1), {.snapshot = true}));
+      watchers_.push_back(std::move(watcher));
     } else {
-      THOLOS_ASSIGN_OR_RETURN(const ChangeBatch batch, watcher_->Next());
+      Watcher& watcher = *watchers_.at(words.size() > 1 ? std::stoul(words[1]) : 0);
+      THOLOS_ASSIGN_OR_RETURN(const ChangeBatch batch, watcher.Next());
       for (const Change& change : batch.changes) *out += FieldOf(change.row());
     }
     return absl::OkStatus();
@@ -106,7 +108,7 @@ class Agent {
 
   Client& client_;
   std::unique_ptr<Rows> rows_;
-  std::unique_ptr<Watcher> watcher_;
+  std::vector<std::unique_ptr<Watcher>> watchers_;
 };
 
 std::string Variable(const char* name) {

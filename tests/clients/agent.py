@@ -14,7 +14,7 @@ async def result_of(value):
 
 class Agent:
     def __init__(self, client):
-        self.client, self.rows, self.watcher = client, None, None
+        self.client, self.rows, self.watchers = client, None, []
 
     async def iterate(self, source):
         source = await result_of(source)
@@ -39,10 +39,10 @@ class Agent:
             await result_of(self.client.execute(insert, row))
 
     async def watch(self, select):
-        self.watcher = self.iterate(await result_of(self.client.watch(select, snapshot=True)))
+        self.watchers.append(self.iterate(await result_of(self.client.watch(select, snapshot=True))))
 
-    async def changes(self):
-        return [change.row for change in (await anext(self.watcher)).changes]
+    async def changes(self, number="0"):
+        return [change.row for change in (await anext(self.watchers[int(number)])).changes]
 
 
 async def main(style, *hosts):

@@ -146,7 +146,7 @@ def test_asyncio_watches_take_no_threads(tholos_node, settings):
     async def main():
         async with await tholos.connect_async(tholos_node, **settings) as db:
             await db.execute(SELECT, [0])
-            threads = threading.active_count()
+            threads = threading.active_count() + 1  # that of the connection which they share
             watches = [await db.watch("SELECT * FROM t WHERE k = ?", [key]) for key in range(200)]
             changes = asyncio.gather(*map(first_change, watches))
             await db.execute(SELECT, [0])
@@ -344,8 +344,10 @@ def test_spans_have_no_values(tholos_node, settings):
     instrumentor.uninstrument()
     spans = exporter.get_finished_spans()[:-1]
     assert [(each.name, each.attributes["db.query.text"].strip(), each.status.is_ok) for each in spans] == [
-        ("INSERT", INSERT, True), ("UPDATE", 'UPDATE t SET "v" = ? WHERE k = ?', False),
-        ("SELECT", "SELECT v2 FROM t WHERE k IN (?, ?, ?, ?, ?", False)]
+        ("INSERT t", INSERT, True), ("UPDATE t", 'UPDATE t SET "v" = ? WHERE k = ?', False),
+        ("SELECT t", "SELECT v2 FROM t WHERE k IN (?, ?, ?, ?, ?", False)]
+    names = "db.query.summary", "db.response.status_code", "server.address", "server.port"
+    assert "{} {} {}:{}".format(*map(spans[1].attributes.get, names)) == f"UPDATE t INVALID_ARGUMENT {tholos_node}"
     assert all(each.parent == parent.get_span_context() and "secret" not in each.to_json() for each in spans)
 
 

@@ -87,6 +87,15 @@ TEST(Http, HasEveryMetricOfTheDashboardAndTheAlerts) {
   ASSERT_TRUE(Eventually(absl::Seconds(20), [&] {
     return Get(cluster.address(0), "/readyz").starts_with("HTTP/1.1 200 OK\r\n");
   }));
+  const std::string schema =
+      "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', "
+      "'replication_factor': 1}; CREATE TABLE k.t (k int PRIMARY KEY)";
+  ASSERT_EQ(RunProcess({BinaryPath("tholos"), "--host", cluster.address(0), "cql", "-e", schema})
+                .exit_code,
+            0);
+  ASSERT_TRUE(Eventually(absl::Seconds(60), [&] {
+    return Get(cluster.address(0), "/metrics").contains("\ntholos_table_");
+  }));
   const std::string page = Get(cluster.address(0), "/metrics");
   ASSERT_THAT(page, HasSubstr("Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"));
   std::set<std::string> names;

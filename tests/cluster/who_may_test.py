@@ -34,7 +34,7 @@ COMMANDS = [
     (READERS, "cql -e 'SELECT * FROM k.t'; cql -e \"COPY k.t TO STDOUT\"; watch k.t --snapshot --once"),
     (WRITERS, "load --table k.t rows.csv; cql -e \"COPY k.t FROM 'rows.csv' WITH HEADER = true\"; import --table k.orders sstables"),
     (MONITORS, """status; doctor; doctor --bundle $THOLOS_USER.tar.gz; settings; ring; tasks --jobs; metrics; metadata; logins; upgrade;
-        can-stop ? outage; backup status; snapshots; repair status; encryption status"""),
+        can-stop ? outage; restart ? outage; backup status; snapshots; repair status; encryption status"""),
     (OPERATORS, """settings set hints_window=2h; settings reset hints_window; running cancel --role root; upgrade hold;
         upgrade finalize; backup create; backup schedule --location $LOCATION --every 2d; backup cancel; snapshot k.t one;
         snapshot k.t two --cluster; repair k; repair pause; repair resume; repair confirm-disks; repair limit 10; repair scrub k.t;
@@ -167,6 +167,13 @@ def test_the_console_shows_each_role_its_part(cluster):
     for table, who in {"k.t": READERS, "k.by_v": READERS, "system_auth.roles": SUPERUSERS, "system_traces.sessions": SUPERUSERS}.items():
         assert {role for role in ROLES if PRIVATE.search(console(cluster, role, "/console/query", f"SELECT * FROM {table}")[1])} == who
     assert console(cluster, None, "/console/query", "SELECT key FROM system.local")[0] == 401
+
+
+def test_a_monitor_may_not_restart_a_node(cluster):
+    for words in ("restart", "--allow-outage"), ("can-stop", "--release"):
+        ran = cluster.run(*words, env={"THOLOS_USER": "monitor", "THOLOS_PASSWORD": "secret"})
+        assert ran.returncode != 0 and REFUSAL.search(ran.stderr), ran
+    assert "asked for a restart" not in cluster.nodes[0].log()
 
 
 def test_metrics_name_roles_only_to_monitors(cluster):

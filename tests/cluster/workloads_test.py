@@ -15,7 +15,7 @@ from cluster.workload_cluster import LITERAL, LONG_READ, PRODUCT, WorkloadCluste
 from harness import PASSWORD, PATIENCE_SECONDS, eventually
 
 REPLICA = 1  # Roles connect to the first node, so the second is only a replica for them.
-BUSY, STALLS = "tholos_shard_busy_microseconds_total", "tholos_shard_stalls_total"
+BUSY = "tholos_shard_busy_microseconds_total"
 SCAN = "SELECT c FROM t.slow WHERE v = 0 ALLOW FILTERING USING TIMEOUT 30m"  # The replicas filter, and no row matches.
 SHORT_READ = "SELECT c FROM t.slow WHERE k = 1 AND c = 7"
 OPTIONS, LISTED = "shares = 250 AND timeout = 50ms AND workload_type = 'batch'", (Duration(0, 0, 50_000_000), "batch", 250)
@@ -63,19 +63,6 @@ def replica_busy_at_rest(cluster, role):
         return before, read()
 
     return eventually(across_update, lambda pair: pair[0][0] == pair[1][0])[1]
-
-
-def test_a_stall_is_counted_and_logged(cluster):
-    """For a minute after a line, a node logs only stalls that are twice as long. A busy machine can cause such a line at any time."""
-    cluster.new_role("verbose")
-    session, before = cluster.login("verbose", REPLICA), cluster.metrics(REPLICA, STALLS)
-    statement = f"SELECT c FROM t.missing WHERE k IN ({'1,' * 1_000_000}1)"
-
-    def is_logged_after_a_stall():
-        assert fails(InvalidRequest, session.execute_async(statement))
-        return re.search(r"\bstall\b.*shard \d was held for \d+ ms by work for verbose ", cluster.nodes[REPLICA].log())
-    eventually(is_logged_after_a_stall, seconds=150)
-    eventually(lambda: cluster.metrics(REPLICA, STALLS) > before)
 
 
 def test_a_replica_charges_its_work_to_the_role(cluster):

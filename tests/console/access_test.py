@@ -1,5 +1,9 @@
 """Roles, the audit log, Host and Origin, TLS, and the settings."""
+import http.client
+import http.server
 import ssl
+import threading
+from contextlib import closing, suppress
 
 import pytest
 from console.fixture import PASSWORD, PORT, request, responds, separate_node
@@ -20,6 +24,61 @@ def test_a_login_is_needed_and_not_stored(console, page):
     assert page.evaluate("Object.keys({...localStorage, ...sessionStorage})") in ([], ["theme"])
     assert not console.context.cookies()
     console.press("Log out")
+    expect(page.locator("h1")).to_have_text("Log in")
+
+
+def test_the_next_password_after_a_wrong_one_stays_hidden(console, page):
+    console.open("nodes", role=None)
+    expect(page.get_by_label("Role")).to_be_focused()
+    console.log_in("admin", "wrong")
+    expect(page.get_by_role("alert")).to_contain_text("password")
+    assert page.evaluate("document.activeElement.type") == "password"
+    page.keyboard.type(PASSWORD)
+    page.keyboard.press("Enter")
+    expect(page.locator("h1")).to_have_text("Nodes")
+
+
+def test_a_logout_needs_no_response(console, page):
+    console.open("query")
+    console.run("SELECT item FROM shop.orders")
+    aborted = console.hold("shop.orders")
+    console.press("Next")
+    console.wait_until(lambda: console.statements.count("SELECT item FROM shop.orders") == 2)
+    console.cluster.nodes[0].pause()
+    try:
+        page.get_by_role("button", name="Log out").click(no_wait_after=True)
+        expect(page.locator("h1")).to_have_text("Log in")
+        assert "Item" not in page.content() and "admin" not in page.content()
+    finally:
+        console.cluster.nodes[0].resume()
+    console.wait_until(lambda: aborted)
+    assert "ABORTED" in aborted[0].failure
+    console.log_in("admin")
+    expect(page.locator("textarea")).to_have_value("")
+    console.cluster.wait_up()
+
+
+@pytest.mark.parametrize("next_role", ["changer", "clerk"])
+def test_a_new_password_keeps_the_editor_for_its_role(console, page, next_role):
+    console.cluster.cql(f"DROP ROLE IF EXISTS changer; CREATE ROLE changer WITH PASSWORD = '{PASSWORD}' AND LOGIN = true")
+    console.open("query", role="changer")
+    change = "ALTER ROLE changer WITH PASSWORD = 'another-password'"
+    page.fill("textarea", change)
+    with page.expect_response(lambda response: change in (response.request.post_data or "")):
+        page.keyboard.press("Control+Enter")
+    page.evaluate("location.hash = 'nodes'")
+    expect(page.get_by_role("alert")).to_contain_text("no longer accepts this login")
+    expect(page.get_by_label("Role")).to_have_value("changer")
+    expect(page.get_by_label("Password")).to_be_focused()
+    console.log_in(next_role, "another-password" if next_role == "changer" else PASSWORD)
+    console.follow("Query")
+    expect(page.locator("textarea")).to_have_value(change if next_role == "changer" else "")
+
+
+def test_the_root_page_links_to_the_console(console, page):
+    console.open("", role=None)
+    page.goto(console.origin)
+    console.follow("/console/")
     expect(page.locator("h1")).to_have_text("Log in")
 
 
@@ -95,6 +154,38 @@ def test_tls_covers_the_console_and_metrics_stay_plain(console, page):
         console.open("tables", role=None, host=host, scheme="https")
         expect(console.card("All tables")).to_contain_text("There are no tables")
         console.check_layout("tables-empty")
+
+
+def test_the_console_works_under_the_path_of_a_proxy(console, page, network):
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        """It passes all headers on, including Host."""
+
+        def do_GET(self):
+            if not self.path.startswith("/tholos/"):
+                return self.send_error(404)
+            node = http.client.HTTPConnection(console.cluster.nodes[0].address, PORT, timeout=60)
+            with closing(node), suppress(ConnectionError):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                node.request(self.command, self.path.removeprefix("/tholos"), body or None, dict(self.headers))
+                response = node.getresponse()
+                self.send_response(response.status)
+                for header in response.getheaders():
+                    self.send_header(*header)
+                self.end_headers()
+                self.wfile.write(response.read())
+            return None
+
+        do_POST = do_GET
+
+    with http.server.ThreadingHTTPServer((network.new_address(), 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        try:
+            console.origin = "http://{}:{}".format(*proxy.server_address)
+            page.goto(f"{console.origin}/tholos/console/#query")
+            console.log_in("admin")
+            expect(console.run("SELECT item FROM shop.orders LIMIT 1")).to_contain_text("Item 0")
+        finally:
+            proxy.shutdown()
 
 
 def test_the_console_can_be_turned_off():

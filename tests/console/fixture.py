@@ -82,6 +82,38 @@ def separate_node(**settings):
         yield other.start(1)[0].address
 
 
+def fill_for_long_reads(cluster):
+    cluster.create_table(columns="k int, c int, v varint, PRIMARY KEY (k, c)")
+    cluster.cql("".join(f"UPDATE k.t SET v = {'7' * 600} WHERE k IN {tuple(range(first, first + 20))} AND c IN {tuple(range(100))};"
+                        for first in range(0, 1000, 20)), warnings=True)
+
+
+def long_read(name):
+    """It takes over a minute."""
+    return f"SELECT count(CAST({' * '.join('v' * 8)} AS text)) AS {name} FROM k.t USING TIMEOUT 30m"
+
+
+def strokes(page, color, chart="load_bytes"):
+    """The horizontally separate shapes of a chart in the color of a class, each as its first and its last pixel column."""
+    return page.evaluate("""([color, chart]) => {
+        const canvas = document.querySelector(`#chart-${chart} canvas`);
+        const swatch = document.querySelector(`.swatch.${color}`);
+        if (!canvas || !swatch) return [];
+        const wanted = getComputedStyle(swatch).backgroundColor.match(/\\d+/g);
+        const {data, width} = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+        const columns = new Set();
+        for (let i = 0; i < data.length; i += 4)
+            if (data[i + 3] > 200 && wanted.every((value, c) => Math.abs(data[i + c] - value) < 20)) columns.add(i / 4 % width);
+        const sorted = [...columns].sort((a, b) => a - b);
+        const ends = sorted.filter(x => !columns.has(x + 1));
+        return sorted.filter(x => !columns.has(x - 1)).map((x, i) => [x, ends[i]]);
+    }""", [color, chart])
+
+
+def wait_for_strokes(page, color, count, chart="load_bytes"):
+    return eventually(lambda: strokes(page, color, chart), lambda found: len(found) == count, seconds=30)
+
+
 def choose_range(page, name):
     page.get_by_label("Last", exact=True).select_option(name)
 
@@ -95,7 +127,7 @@ class Console:
         if os.environ.get("THOLOS_CONSOLE_SOURCES"):  # The browser then gets the files of console/, not those in tholosd.
             self.headers = dict(request(cluster.nodes[0].address, "/console/").getheaders())
             del self.headers["Content-Length"], self.headers["Content-Type"]
-            self.context.route(lambda url: self.source_of(url).is_file(), self.serve_source)
+            self.context.route(lambda url: "/console/" in url and self.source_of(url).is_file(), self.serve_source)
 
     @staticmethod
     def source_of(url):
@@ -169,6 +201,17 @@ class Console:
                 "rows": [list(row.values()) for row in rows[first:first + 400]],
                 "paging_state": str(first + 400) if first + 400 < len(rows) else ""})
         self.page.route("**/console/query", respond)
+
+    def hold(self, text):
+        """Leaves the statements that contain `text` without a response. Returns a growing list of those that the page has aborted."""
+        aborted = []
+        self.page.route("**/console/query", lambda route: None if text in route.request.post_data else route.fallback())
+        self.page.on("requestfailed", lambda sent: text in (sent.post_data or "") and aborted.append(sent))
+        return aborted
+
+    def wait_until(self, condition):
+        """Playwright delivers events only during its own calls."""
+        eventually(lambda: self.page.evaluate("true") and condition())
 
     def check_layout(self, name):
         """Checks that the page fits a narrow and a wide window, and saves the screenshots."""

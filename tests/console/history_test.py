@@ -3,7 +3,7 @@ import math
 import time
 
 import pytest
-from console.fixture import choose_range
+from console.fixture import choose_range, wait_for_strokes
 from harness import eventually
 from harness.browser import MARKUP
 from playwright.sync_api import expect
@@ -11,22 +11,6 @@ from playwright.sync_api import expect
 
 def timestamp(seconds):
     return time.strftime("%Y-%m-%d %H:%M:%S.000Z", time.gmtime(seconds))
-
-
-def wait_for_strokes(page, color, count):
-    """Waits until the chart of data size has this many horizontally separate shapes in the color of a class."""
-    probe = """color => {
-        const canvas = document.querySelector("#chart-load_bytes canvas");
-        const swatch = document.querySelector(`.swatch.${color}`);
-        if (!canvas || !swatch) return 0;
-        const wanted = getComputedStyle(swatch).backgroundColor.match(/\\d+/g);
-        const {data, width} = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
-        const columns = new Set();
-        for (let i = 0; i < data.length; i += 4)
-            if (data[i + 3] > 200 && wanted.every((value, c) => Math.abs(data[i + c] - value) < 20)) columns.add(i / 4 % width);
-        return [...columns].filter(x => !columns.has(x - 1)).length;
-    }"""
-    eventually(lambda: page.evaluate(probe, color) == count, seconds=30)
 
 
 def test_two_mocked_days_show_gaps_and_a_crash_among_600_events(console, page):
@@ -53,6 +37,27 @@ def test_two_mocked_days_show_gaps_and_a_crash_among_600_events(console, page):
     expect(console.card("Events")).to_contain_text("No events match")
     wait_for_strokes(page, "color2", 1)
     wait_for_strokes(page, "critical", 0)
+
+
+def test_mocked_samples_that_lack_a_node_are_shaded(console, page):
+    """Of four nodes, one left early and one was down for a while. The join between them is no gap."""
+    probe = """() => {
+        const canvas = document.querySelector("#chart-errors_per_second canvas");
+        const {data} = canvas.getContext("2d").getImageData(0, 30, canvas.width, 12);
+        const isShaded = x => [0, 5, 11].every(y => data[4 * (y * canvas.width + x) + 3] > 0);
+        const edges = Array.from({length: canvas.width - 20}, (_, x) => x).filter(x => !isShaded(x) && isShaded(x + 1));
+        return edges.filter(x => [5, 10, 15].every(step => isShaded(x + step))).length;
+    }"""
+    now = int(time.time()) // 5 * 5
+    counts = [2] * 40 + [3] * 30 + [2] * 20 + [3] * 30
+    console.mock_view("metrics_history", [
+        {"timestamp": timestamp(now - 5 * (len(counts) - n)), "nodes": count, "reads_per_second": 100 * count, "writes_per_second": 0,
+         "errors_per_second": 0, "load_bytes": count * 2**20} for n, count in enumerate(counts)])
+    console.mock_view("events", [{"timestamp": timestamp(now - 500), "kind": "ring", "description": "a is gone", "nodes": ["b"]}])
+    console.open("overview")
+    expect(page.locator("main")).to_contain_text("Shaded samples are partial")
+    eventually(lambda: page.evaluate(probe) == 2, seconds=30)
+    console.check_layout("overview-partial")
 
 
 def test_the_overview_works_without_its_optional_views(console, page):

@@ -1,7 +1,10 @@
 """The pages that refresh themselves, in a cluster without failures."""
 import random
+import re
+import time
 
 import pytest
+from console.fixture import ORDERS
 from harness.browser import MARKUP
 from playwright.sync_api import expect
 
@@ -17,6 +20,7 @@ def test_every_page_shows_the_cluster(console, page):
     expect(page.locator(".rack h3")).to_have_text(["Rack r1", "Rack r2", "Rack r3"])
     expect(page.locator(".node")).to_contain_text(["owns 100%"] * 3)
     expect(page.locator(".ring path")).to_have_count(3)
+    expect(page.locator(".node b")).to_have_text([f"{address}:9043" for address in console.cluster.addresses])
     console.check_layout("nodes")
 
     console.follow("Tables")
@@ -25,6 +29,7 @@ def test_every_page_shows_the_cluster(console, page):
     console.follow("shop.orders")
     expect(console.card("Schema")).to_contain_text("CREATE TABLE shop.orders")
     expect(console.tile("On disk")).to_contain_text("KiB")
+    expect(page.locator(".tile[data-key='On disk']")).to_contain_text("All replicas")
     expect(console.tile("Last backup")).to_have_text("Never")
     console.check_layout("table")
 
@@ -47,24 +52,156 @@ def test_every_page_shows_the_cluster(console, page):
     console.check_layout("jobs")
 
 
-def test_a_mocked_failing_job_comes_first(console, page):
+def test_a_node_has_the_name_of_tholos_status_on_every_page(console, page):
+    names = [f"{address}:9043" for address in console.cluster.addresses]
+    assert all(name in console.cluster.tool("status") for name in names)
+    console.cluster.rows("SELECT * FROM shop.orders")
+    console.open("statements?show=slow")
+    expect(page.get_by_role("cell", name=names[0]).first).to_be_visible()
+    console.follow("Jobs")
+    page.get_by_label("Filter jobs").fill(names[1])
+    expect(page.locator("tr", has_text="gossip.rounds").locator("td").nth(1)).to_have_text(names[1])
+    console.follow("Overview")
+    page.get_by_label("Filter events").fill(f"{names[2]} started")
+    expect(console.card("Events").locator("tbody td")).to_contain_text([f"{names[2]} started", names[2]])
+
+
+def test_mocked_commands_and_texts_of_users_keep_an_internode_address(console, page):
+    address, name = (f"{console.cluster.addresses[0]}:{port}" for port in (7000, 9043))
+    others = f"1{address} or {address}1"
+    console.mock_view("findings", [{
+        "check_name": "check", "severity": "notice", "subject": address, "partition_key": f"k = '{address}'", "nodes": [address],
+        "evidence": f"the node's peer {address}, not {others}, has 'it''s {address}'", "commands": [f"tholosd --seeds {address}"]}])
+    console.mock_view("events", [{"timestamp": time.strftime("%F %T.000Z", time.gmtime()), "kind": "settings",
+                                  "description": f"seeds was set to {address}", "nodes": [address]}])
+    console.mock_view("failures", [{"kind": kind, "last_error": f"{kind} {address}"} for kind in ("invalid", "timeout")])
+    console.mock_view("running_statements", [{"id": "1", "query": f"SELECT 1 -- {address}", "role": address, "node": address}])
+    console.open("overview")
+    expect(page.locator(".finding").locator("code, p:not(.note), pre, small")).to_have_text([
+        f"{name} k = '{address}'", f"the node's peer {name}, not {others}, has 'it''s {address}'", f"tholosd --seeds {address}",
+        f"Reported by {name}"])
+    expect(console.card("Events").locator("tbody td")).to_contain_text([f"seeds was set to {address}", name])
+    expect(console.card("Failed requests").locator("td.code")).to_have_text([f"invalid {address}", f"timeout {name}"])
+    console.follow("Statements")
+    console.follow("Running")
+    expect(page.locator("tbody td")).to_contain_text([f"-- {address}", address, name])
+    console.follow("Query")
+    expect(console.run("SELECT address FROM system_views.nodes")).to_contain_text(address)
+    expect(console.run(f'SELECT "{address}" FROM shop.orders')).to_contain_text(address)
+
+
+def test_both_pages_give_one_size_for_the_largest_partition(console, page):
+    """The partition has 1.5 MiB in each of two SSTables."""
+    cluster = console.cluster
+    cluster.cql("CREATE TABLE shop.wide (k int, c int, v text, PRIMARY KEY (k, c)) "
+                "WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'enabled': false}")
+    try:
+        for first in (0, 96):
+            for c in range(first, first + 96, 32):
+                cluster.rows(f"UPDATE shop.wide SET v = '{'v' * 16384}' WHERE k = 1 AND c IN {tuple(range(c, c + 32))}")
+            for node in cluster.nodes:
+                cluster.tool("flush", on=node.socket)
+        console.open("tables?keyspace=shop&table=wide")
+        cells = console.card("Large partitions").locator("tbody td")
+        expect(cells).to_have_text(["k = 1", re.compile(":9043$"), re.compile(r"^(2\.[5-9]\d?|3|3\.0\d) MiB$")])
+        size = cells.last.text_content()
+        console.follow("All tables")
+        expect(page.locator("tr", has_text="shop.wide").locator("td").nth(5)).to_have_text(size)
+    finally:
+        cluster.cql("DROP TABLE shop.wide")
+
+
+def test_mocked_jobs_that_fail_or_run_come_first(console, page):
     job = {"name": "a.job", "node": "192.0.2.1:7000", "state": "ended", "steps": 9, "failures": 0, "total_ms": 5,
            "last_success_at": None, "last_error_at": None, "last_error": None}
-    console.mock_view("jobs", [job, {**job, "name": "z.job", "state": "failing", "last_error": MARKUP,
-                                     "last_error_at": "2026-01-31 12:00:00.000Z"}])
+    failed = {**job, "last_error": MARKUP, "last_error_at": "2026-01-31 12:00:00.000Z"}
+    console.mock_view("jobs", [job, {**failed, "name": "b.job", "state": "waiting", "last_success_at": "2026-01-31 12:00:01.000Z"},
+                               {**job, "name": "y.job", "state": "running"}, {**failed, "name": "z.job", "state": "failing"}])
     console.open("jobs")
     expect(page.locator("tbody tr:first-child td")).to_contain_text(["z.job", "Failing", "Never", MARKUP])
+    expect(page.locator("tbody td:first-child")).to_have_text(["z.job", "y.job", "b.job", "a.job"])
+    expect(page.locator("tr", has_text="b.job").locator("summary")).to_have_text("Recovered")
+    page.get_by_label("Filter jobs").fill("ok")
+    expect(console.card("Background jobs")).to_contain_text("No jobs match")
+
+
+def test_ages_follow_the_clock_of_the_node(console, page):
+    page.add_init_script(f"{{ const now = Date.now; Date.now = () => now() + {3 * 3600 * 1000}; }}")
+    console.open("jobs")
+    assert page.evaluate("Date.now()") / 1000 > time.time() + 2 * 3600
+    page.get_by_label("Filter jobs").fill("gossip.rounds")
+    expect(page.locator("tbody td:nth-child(7)")).to_have_text([re.compile(r"^\d+ s ago$")] * 3)
+
+
+def test_a_view_is_listed_with_the_tables(console, page):
+    console.cluster.cql("""CREATE MATERIALIZED VIEW shop.by_amount AS SELECT * FROM shop.salaries
+        WHERE amount IS NOT NULL AND name IS NOT NULL PRIMARY KEY (amount, name)""", warnings=True)
+    try:
+        console.open("tables")
+        page.get_by_label("Filter tables").fill("by_amount")
+        expect(page.locator("tbody td:first-child")).to_have_text("shop.by_amount view of salaries")
+        console.follow("shop.by_amount")
+        expect(console.card("Schema")).to_contain_text("CREATE MATERIALIZED VIEW shop.by_amount")
+        console.check_layout("view")
+        console.follow("shop.salaries")
+        expect(console.card("Schema")).to_contain_text("CREATE TABLE shop.salaries")
+    finally:
+        console.cluster.cql("DROP MATERIALIZED VIEW shop.by_amount")
+
+
+def test_the_filter_finds_a_statement_as_it_was_typed(console, page):
+    console.cluster.rows("SELECT count(*) FROM shop.salaries")
+    console.open("statements")
+    page.get_by_label("Filter statements").fill("count(*)")
+    expect(page.locator("tbody tr")).to_contain_text(["shop.salaries"])
+
+
+def test_mocked_findings_of_an_outage_are_never_folded_away(console, page):
+    def finding(check, severity, subject=""):
+        return {"check_name": check, "severity": severity, "subject": subject, "partition_key": "", "advice": "docs/runbooks/dead-node.md"}
+
+    console.mock_view("findings", [finding("failing_requests", "warning"), finding("levels_unavailable", "critical"),
+                                   finding("node_isolated", "critical"), *(finding("node_down", "critical", name) for name in "abcd")])
+    console.open("overview")
+    expect(page.locator(".finding h3")).to_contain_text(["Node down"] * 3 + ["Node isolated", "Failing requests"])
+    expect(page.locator(".finding")).to_have_count(5)
+    with page.expect_popup() as runbook:
+        page.get_by_role("link", name="dead-node.md").first.click()
+    expect(runbook.value.locator("body")).to_contain_text("Replace or remove a dead node")
+    runbook.value.close()
+
+
+def test_a_table_has_an_estimate_of_its_rows(console):
+    for node in console.cluster.nodes:
+        console.cluster.tool("flush", on=node.socket)
+    console.open("tables?keyspace=shop&table=orders")
+    expect(console.tile("Rows")).to_have_text(str(ORDERS))
+
+
+def test_a_mocked_withdrawal_shows_its_cause(console, page):
+    node = {"datacenter": "dc", "rack": "r", "state": "NORMAL", "responded": True, "load_bytes": 0}
+    console.mock_view("findings", [])
+    console.mock_view("nodes", [
+        {**node, "host_id": str(n), "address": f"192.0.2.{n}:7000", "up": not withdrawn, "withdrawn": withdrawn, "sickness": sickness}
+        for n, (withdrawn, sickness) in enumerate([(False, ""), (False, MARKUP), (True, "its disk hangs, so it has withdrawn")])])
+    console.open("overview")
+    expect(page.locator(".tile[data-key=Health]")).to_contain_text("1 node withdrawn")
+    expect(page.get_by_role("alert")).to_contain_text("Node 192.0.2.2:7000: its disk hangs, so it has withdrawn.")
+    console.follow("Nodes")
+    expect(page.locator(".node .badge")).to_have_text(["Up", "Sick", "Withdrawn"])
+    expect(page.locator(".node")).to_contain_text([MARKUP, "Its disk hangs"])
+    console.check_layout("nodes-sick")
 
 
 def test_a_mocked_running_read_can_be_cancelled(console, page):
     read = {"id": "00000000000000a1", "role": MARKUP, "client": "192.0.2.9", "node": "192.0.2.1:7000", "age_ms": 9000,
-            "cpu_ms": 250, "query": f'SELECT "{MARKUP}" FROM shop."Notes"', "cancellable": True}
+            "cpu_ms": 250, "query": f'SELECT "{MARKUP}" FROM shop."Notes"', "cancellable": True, "keyspace_name": "shop", "table_name": "Notes"}
     write = {**read, "id": "00000000000000a2", "age_ms": 5, "query": "TRUNCATE shop.orders", "cancellable": False}
     cancel = f"CANCEL STATEMENT '{read['id']}'"
     console.mock_view("running_statements", [write, read])
     console.open("statements?show=running")
     expect(page.locator("tbody tr:first-child td")).to_have_text(
-        [read["query"], "Cancel", "9 s", "250 ms", MARKUP, read["client"], read["node"], read["id"]])
+        [read["query"], "Cancel", "shop.Notes", "9 s", "250 ms", MARKUP, read["client"], read["node"], read["id"]])
     expect(page.locator("tbody button")).to_have_count(1)
     console.check_layout("running")
     console.press("Cancel")

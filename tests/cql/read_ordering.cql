@@ -209,7 +209,24 @@ SELECT k, a, b, v FROM o WHERE token(k) > 0 ORDER BY a;
 -- error invalid: line 1:54 ORDER BY is only supported when the partition key is restricted by an EQ or an IN.
 --! pages 2
 SELECT v FROM o WHERE k IN (1, 2) ORDER BY a;
--- error invalid: Cannot page queries with both ORDER BY and a IN restriction on the partition key; you must either remove the ORDER BY or the IN and sort client side, or disable paging for this query
+-- v
+-- 'b'
+-- 'a'
+-- (more)
+-- v
+-- 'f'
+-- 'e'
+-- (more)
+-- v
+-- 'd'
+-- 'c'
+-- (more)
+-- v
+-- 'h'
+-- 'g'
+-- (more)
+-- v
+-- (no rows)
 --! pages 3
 SELECT v FROM o WHERE k = 1 ORDER BY a ASC;
 -- v

@@ -329,3 +329,16 @@ SELECT index_name, table_name, column_name, is_queryable, is_building, is_string
 -- 'u_ip_idx' | 'u' | 'ip' | true | false | false
 -- 'u_name_idx' | 'u' | 'name' | true | false | true
 -- 'u_names_idx' | 'u' | 'names' | true | false | true
+
+# An index that ignores case finds rows of several clustering prefixes, so their first row need not have the extreme.
+CREATE TABLE folded (k int, name text, c int, PRIMARY KEY (k, name, c));
+-- CREATED TABLE ks.folded
+CREATE INDEX ON folded (name) USING 'sai' WITH OPTIONS = {'case_sensitive': 'false'};
+-- UPDATED TABLE ks.folded
+INSERT INTO folded (k, name, c) VALUES (1, 'A', 5);
+-- OK
+INSERT INTO folded (k, name, c) VALUES (1, 'a', 1);
+-- OK
+SELECT min(c) FROM folded WHERE name = 'a';
+-- system.min(c)
+-- 1

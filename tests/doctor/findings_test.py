@@ -5,6 +5,7 @@ The long tests need libfaketime and `unshare -rnm`.
 """
 import functools
 import os
+import random
 import re
 import resource
 import shutil
@@ -108,14 +109,30 @@ def test_clock_skew(cluster):
 
 @pytest.mark.long
 def test_ring_change_waits(cluster):
-    *_, dead = cluster.start(4)
+    *_, dead = cluster.start(4, http_port=9180)
     cluster.create_table(2)
     cluster.load("k, v", (f"{i},v" for i in range(100)))
     dead.kill()
     cluster.reported("node_down", "critical")
     cluster.cql("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}")
     finding = eventually(lambda: cluster.reported("ring_change_waits"), lambda finding: finding["commands"] != ["tholos tasks"])
+    eventually(lambda: cluster.nodes[0].metric("tholos_ring_waiting_nodes") > 0)
     cluster.fix(finding, uncomment=True)
+
+
+def test_a_join_at_its_rate_limit_is_only_a_notice(cluster):
+    first, second = cluster.start(2, stream_rate="200KiB", http_port=9180)
+    cluster.create_table(2)
+    assert "(0 rows" in cluster.tool("cql", "-e", "SELECT * FROM system_views.jobs WHERE name = 'ring.streaming' AND failures > 0 "
+                                     "ALLOW FILTERING", warnings=True)
+    cluster.load("k, v", (f"{i},{random.Random(i).randbytes(500).hex()}" for i in range(20_000)))
+    joining = cluster.add(stream_rate="200KiB", http_port=9180)
+    joining.start()
+    eventually(lambda: joining.http("/metrics")[1], lambda text: re.search(r"^tholos_ring_received_bytes_total \d{7}", text, re.MULTILINE))
+    for _ in range(20):
+        checks = {finding["check"] for finding in cluster.findings()}
+        assert "ring_change" in checks and "ring_change_waits" not in checks, checks
+    assert first.metric("tholos_ring_waiting_nodes") == second.metric("tholos_ring_waiting_nodes") == 0
 
 
 @pytest.mark.long

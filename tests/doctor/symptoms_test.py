@@ -86,7 +86,8 @@ def test_levels_unavailable_and_node_isolated(cluster):
     assert error_of(cluster.session(first), read) and not error_of(cluster.session(remote), read)
 
     remote.kill()
-    findings = eventually(cluster.findings, lambda findings: "only 1 of 4" in findings[0]["evidence"])
+    findings = eventually(cluster.findings, lambda findings: any("only 1 of 4" in finding["evidence"] for finding in findings))
+    assert [finding["check"] for finding in findings if finding["check"].startswith("node_")][:4] == 3 * ["node_down"] + ["node_isolated"]
     assert not [command for finding in findings for command in finding["commands"] if "restart" in command], findings
     cluster.apply([command for finding in findings if finding["check"] == "node_down" for command in finding["commands"]])
     cluster.gone("node_isolated")

@@ -315,8 +315,8 @@ def outcomes(stub, method, request):
 
 
 # Most have as many bytes as the right kind, so only the kind tells that they are wrong.
-@pytest.mark.parametrize("position, wrong", [(0, dict(float=1)), (0, dict(text="abcd")), (0, dict(date=1)), (0, dict(bigint=1)),
-                                             (1, dict(double=1)), (1, dict(timestamp=1)), (1, dict(blob=bytes(8))), (1, dict(int=1)),
+@pytest.mark.parametrize("position, wrong", [(0, dict(float=1)), (0, dict(text="abcd")), (0, dict(date=1)), (0, dict(bigint=1 << 31)),
+                                             (1, dict(double=1)), (1, dict(timestamp=1)), (1, dict(blob=bytes(8))), (1, dict(varint=b"\x01" * 9)),
                                              (2, dict(blob=b"a")), (2, dict(boolean=True)), (2, dict(list={}))], ids=str)
 def test_a_value_of_the_wrong_kind_fails_alike_when_prepared(stub, position, wrong):
     insert, select = "INSERT INTO k.kinds (p, n, s) VALUES (?, ?, ?)", "SELECT * FROM k.kinds WHERE p = ?"
@@ -332,6 +332,14 @@ def test_a_value_of_the_wrong_kind_fails_alike_when_prepared(stub, position, wro
     assert {code for code, _ in expected} == {grpc.StatusCode.INVALID_ARGUMENT.value[0]}, expected
     assert attempts(lambda text: dict(prepared_id=stub.Prepare(dict(query=text)).result().id)) == expected
     assert stub.rows("SELECT * FROM k.kinds") == []
+
+
+def test_an_integer_of_another_kind_is_converted_when_prepared(stub):
+    prepared = stub.Prepare(dict(query="INSERT INTO k.kinds (p, n, s) VALUES (?, ?, ?)")).result().id
+    request = dict(prepared_id=prepared, values=[dict(bigint=-7), dict(int=-8), dict(text="a")])
+    assert {code for code, _ in outcomes(stub, "Execute", request)} == {0}
+    assert stub.rows("SELECT * FROM k.kinds") == [[-7, -8, "a"]]
+    stub.rows("DELETE FROM k.kinds WHERE p = -7")
 
 
 def random_values(chance):

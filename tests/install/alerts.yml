@@ -75,3 +75,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="TholosDiskSick", instance="hanging"}', value: 1}
           - {labels: '{alertname="TholosDiskSick", instance="failed"}', value: 1}
+  - name: connections are refused, a ring change waits, and a removal is due, each briefly and for long
+    interval: 1m
+    input_series:
+      - {series: 'tholos_refused_connections_total{namespace="brief"}', values: 0 5x39}
+      - {series: 'tholos_refused_connections_total{namespace="long"}', values: 0+5x40}
+      - {series: 'tholos_ring_waiting_nodes{namespace="brief"}', values: 1x20 0x19}
+      - {series: 'tholos_ring_waiting_nodes{namespace="long"}', values: 1x40}
+      - {series: 'tholos_ring_removals_due{namespace="brief"}', values: 1 0x39}
+      - {series: 'tholos_ring_removals_due{namespace="long"}', values: 1x40}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="TholosConnectionsRefused", namespace="long"}', value: 1}
+          - {labels: '{alertname="TholosRingChangeStuck", namespace="long"}', value: 1}
+          - {labels: '{alertname="TholosRemovalDue", namespace="long"}', value: 1}

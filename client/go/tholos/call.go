@@ -11,7 +11,9 @@ import (
 
 const (
 	attemptsMax = 32
-	grace       = 100 * time.Millisecond // The node's own timeout says more than the client's.
+	// In one attempt. Behind a proxy, the next stream may reach another node than the one that has prepared.
+	preparationsMax = 4
+	grace           = 100 * time.Millisecond // The node's own timeout says more than the client's.
 )
 
 type part struct {
@@ -36,13 +38,16 @@ type call struct {
 	token                   int64
 	deadline                time.Time
 	tried                   []*link
+	address                 string // of the last attempt
 }
 
 // run returns one page.
 func (r *call) run(ctx context.Context) (response *api.ExecuteResponse, of *columns, err error) {
 	c := r.client
 	if c.config.Tracer != nil {
-		end := c.config.Tracer(ctx, r.traced())
+		traced := r.traced()
+		traced.Address = func() string { return r.address }
+		end := c.config.Tracer(ctx, traced)
 		defer func() { end(err) }()
 	}
 	if failure := c.turns.enter(ctx, c.config.Timeout); failure != nil {
@@ -148,12 +153,14 @@ func (r *call) prepareAndExecute(ctx context.Context) (*api.ExecuteResponse, *co
 		}
 	}
 	l := r.pick()
-	response, of, failure := r.execute(ctx, l)
-	if failure == nil || failure.Code != codes.NotFound {
-		return response, of, failure
-	}
-	if failure := r.bind(ctx, l, true); failure != nil {
-		return nil, nil, failure
+	for range preparationsMax {
+		response, of, failure := r.execute(ctx, l)
+		if failure == nil || failure.Code != codes.NotFound {
+			return response, of, failure
+		}
+		if failure := r.bind(ctx, l, true); failure != nil {
+			return nil, nil, failure
+		}
 	}
 	return r.execute(ctx, l)
 }
@@ -213,6 +220,7 @@ func (r *call) send(ctx context.Context, l *link, message *api.SessionCall) (*ap
 		left = min(left, max(left/2, 2*time.Second)) // A write leaves time for another attempt.
 	}
 	message.TimeoutMs = uint32(max((left - min(grace, left/10)).Milliseconds(), 1))
+	r.address = l.address
 	answer, failure := l.session(r.token).call(ctx, message, left)
 	// Each node counts a rate limit for itself, so trying the others would multiply the rate.
 	if failure != nil && failure.Detail.GetCause() != api.ErrorDetail_RATE_LIMIT {

@@ -116,9 +116,7 @@ func calls(db *Client) (count uint64) {
 	db.nodes.mutex.Lock()
 	defer db.nodes.mutex.Unlock()
 	for _, n := range db.nodes.all {
-		if l := n.link.Load(); l != nil {
-			count += l.lastID.Load()
-		}
+		count += n.lastID.Load()
 	}
 	return count
 }
@@ -154,6 +152,17 @@ func TestLoadIsBounded(t *testing.T) {
 			t.Errorf("%d calls for %d reads", sent, each.reads)
 		}
 	}
+}
+
+func TestATracedRequestNamesItsTableAndNode(t *testing.T) {
+	with(t, "TABLE traced (k int PRIMARY KEY)")
+	var summary, address string
+	db := connect(t, "THOLOS_NODE", Config{Tracer: func(_ context.Context, request Traced) func(error) {
+		return func(error) { summary, address = request.Summary, request.Address() }
+	}})
+	check(t, db.Exec(t.Context(), "select * from go.traced WHERE k = 1 -- from here"))
+	same(t, summary, "SELECT go.traced")
+	same(t, strings.HasSuffix(address, ":9043"), true)
 }
 
 func TestTracedTextsHaveNoLiterals(t *testing.T) {

@@ -19,17 +19,21 @@ import (
 )
 
 const (
-	tick          = 500 * time.Millisecond
-	probeTimeout  = 2 * time.Second
-	refreshTicks  = 6
-	spareTicksMax = 60
-	picksPerTurn  = 32 // Concurrent requests for one node share its messages, which saves about 15 % of the CPU time.
+	tick                = 500 * time.Millisecond
+	unreachableTicksMax = 4
+	refreshTicks        = 6
+	spareTicksMax       = 60
+	picksPerTurn        = 32 // Concurrent requests for one node share its messages, which saves about 15 % of the CPU time.
 )
 
 type node struct {
 	address string
 	contact bool
 	link    atomic.Pointer[link] // While it is not alive, the node gets no requests.
+	timeout time.Duration
+	lastID  atomic.Uint64 // of its calls and watches
+	// These are durations: of its last connecting, and the age at which its last distrusted link was replaced.
+	connectedIn, replacedAfter atomic.Int64
 
 	// These are guarded by nodes.mutex.
 	datacenter string
@@ -40,6 +44,14 @@ type node struct {
 	control *link
 	version []byte
 }
+
+// patience is how long a first response may take, with the name's look-up, TCP and TLS.
+func (n *node) patience() time.Duration {
+	return max(silenceMax, min(2*time.Duration(n.connectedIn.Load()), n.timeout))
+}
+
+// noteConnecting is for a connection that was made, or given up.
+func (n *node) noteConnecting(took time.Duration) { n.connectedIn.Store(int64(took)) }
 
 type ring struct {
 	lastTokens []int64
@@ -55,9 +67,10 @@ type view struct {
 	rings      map[string]*ring
 }
 
-// nodes does discovery, failure detection and routing. Each node has a goroutine, which probes it while it is silent or unreachable.
+// nodes does discovery, failure detection and routing. Each node has a goroutine, which probes it while it is unreachable.
 type nodes struct {
 	config  Config
+	timeout time.Duration // of connecting
 	login   []grpc.DialOption
 	ctx     context.Context
 	close   context.CancelFunc
@@ -81,14 +94,17 @@ func discover(ctx context.Context, config Config) (*nodes, error) {
 		return nil, errorf(codes.InvalidArgument, "%v", err)
 	}
 	ns := &nodes{config: config, login: login, all: map[string]*node{}, found: make(chan *Error, 1)}
+	deadline, _ := ctx.Deadline() // Connect sets one.
+	ns.timeout = max(config.Timeout, min(time.Until(deadline), time.Minute))
 	ns.ctx, ns.close = context.WithCancel(context.Background())
 	ns.picks.Store(rand.Uint32())
 	ns.mutex.Lock()
 	for _, host := range config.Hosts {
+		host = strings.TrimPrefix(host, "dns:///")
 		if _, _, err := net.SplitHostPort(host); err != nil {
 			host = net.JoinHostPort(strings.Trim(host, "[]"), "9043")
 		}
-		ns.add(host, true)
+		ns.add(host, true, ns.timeout)
 	}
 	ns.mutex.Unlock()
 	var failure *Error
@@ -142,9 +158,10 @@ func (ns *nodes) unavailable() *Error {
 }
 
 // add requires the mutex.
-func (ns *nodes) add(address string, contact bool) *node {
+func (ns *nodes) add(address string, contact bool, connectedIn time.Duration) *node {
 	if ns.all[address] == nil {
-		n := &node{address: address, contact: contact}
+		n := &node{address: address, contact: contact, timeout: ns.timeout}
+		n.noteConnecting(connectedIn)
 		ctx, cancel := context.WithCancel(ns.ctx)
 		if !contact && !ns.indirect.Load() {
 			n.failure = ns.revive(ctx, n)
@@ -159,40 +176,53 @@ func (ns *nodes) add(address string, contact bool) *node {
 }
 
 func (ns *nodes) revive(ctx context.Context, n *node) *Error {
-	if !n.link.Load().alive() {
-		if known := ns.cluster.Load(); known != nil {
-			ctx = metadata.AppendToOutgoingContext(ctx, "tholos-cluster-bin", cmp.Or(known.id, known.name))
+	if old := n.link.Load(); !old.alive() {
+		return ns.replaceLink(ctx, n, old)
+	}
+	return nil
+}
+
+func (ns *nodes) replaceLink(ctx context.Context, n *node, old *link) *Error {
+	pinned := ctx
+	if known := ns.cluster.Load(); known != nil {
+		pinned = metadata.AppendToOutgoingContext(ctx, "tholos-cluster-bin", cmp.Or(known.id, known.name))
+	}
+	l, err := newLink(pinned, n, ns.login)
+	if err != nil {
+		return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
+	}
+	l.replace = func() {
+		if l.alive() && ns.replaceLink(ctx, n, l) != nil {
+			l.retire() // The next probe reports the error.
 		}
-		l, err := newLink(ctx, n.address, ns.login)
-		if err != nil {
-			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
-		}
-		n.link.Store(l)
+	}
+	if !n.link.CompareAndSwap(old, l) {
+		old = l
+	}
+	if old != nil {
+		old.retire()
 	}
 	return nil
 }
 
 func (ns *nodes) supervise(ctx context.Context, n *node) {
-	var responses uint64
 	failures, failedAt := 0, 0
-	for ticks, wasOpen := 1, false; !ns.retire(n); ticks++ {
+	for ticks := 1; !ns.retire(n); ticks++ {
 		l, v := n.link.Load(), ns.view.Load()
-		due := !l.alive() || v == nil
-		if !due {
-			silent := wasOpen && l.responses.Load() == responses
-			responses, wasOpen = l.responses.Load(), l.open.Load() > 0
-			due = silent || !v.source.link.Load().alive() || ticks%refreshTicks == 0 && (v.source == n || l.watches.Load() > 0)
-		}
+		due := !l.alive() || v == nil || !v.source.link.Load().alive() || ticks%refreshTicks == 0 && (v.source == n || l.watches.Load() > 0)
+		pauseMax := unreachableTicksMax
 		// Nothing depends on an address that a working contact point stands in for.
-		spare := v != nil && ns.indirect.Load() && !n.contact && v.source.link.Load().alive()
-		if due && (!spare || ticks >= failedAt+min(failures, spareTicksMax)) {
-			failure := ns.probe(ctx, n, responses)
-			if failures, failedAt = failures+1, ticks; failure == nil {
+		if v != nil && ns.indirect.Load() && !n.contact && v.source.link.Load().alive() {
+			pauseMax = spareTicksMax
+		}
+		if due && ticks >= failedAt+min(failures*failures/4, pauseMax) {
+			failure := ns.probe(ctx, n)
+			if failures, failedAt = min(failures+1, spareTicksMax), ticks; failure == nil {
 				failures = 0
 			}
 			ns.report(n, failure)
 		}
-		if !sleep(ctx, tick) {
+		if !sleep(ctx, jittered(tick*4/3)) {
 			return
 		}
 	}
@@ -217,28 +247,32 @@ func (ns *nodes) report(n *node, failure *Error) {
 	}
 }
 
-// probe ends the link unless the node responds to it, or the link has had more than this many responses.
-func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
-	if !n.control.alive() {
+// probe ends no stream, because behind a load balancer it may reach another node than they have.
+func (ns *nodes) probe(ctx context.Context, n *node) *Error {
+	connects := !n.control.alive()
+	if connects {
 		var err error
-		if n.control, err = newLink(ctx, n.address, ns.login); err != nil {
+		if n.control, err = newLink(ctx, n, ns.login); err != nil {
 			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
 		}
 	}
-	limited, cancel := context.WithTimeout(ctx, probeTimeout)
+	limited, cancel := context.WithTimeout(ctx, n.patience())
 	defer cancel()
 	if v := ns.view.Load(); v == nil || !v.source.link.Load().alive() {
 		n.version = nil
 	}
 	asked := time.Now().UnixMicro()
 	topology, err := n.control.stub.GetTopology(limited, &api.TopologyRequest{KnownVersion: n.version})
+	if connects {
+		n.noteConnecting(time.Since(time.UnixMicro(asked)))
+	}
 	if err == nil {
 		if len(topology.Nodes) > 0 || n.version == nil {
 			if failure := ns.install(n, topology); failure != nil {
 				// The address leads out of the cluster, but a name may lead back once it is resolved again.
-				n.control.end(failure)
+				n.control.retire()
 				if l := n.link.Load(); l.alive() && failure.Code == codes.FailedPrecondition {
-					l.end(failure)
+					l.retire()
 				}
 				return failure
 			}
@@ -247,14 +281,14 @@ func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
 		n.version = topology.Version
 		return ns.revive(ctx, n)
 	}
-	n.control.end(err) // A new link resolves the name again.
+	n.control.retire() // A new link resolves the name again.
 	failure := errorOfCall(n.address, err)
 	// After other errors, such as a changed password, requests should get the node's own answer.
 	if failure.Code != codes.Unavailable && failure.Code != codes.DeadlineExceeded && failure.Code != codes.Unimplemented {
 		return cmp.Or(ns.revive(ctx, n), failure)
 	}
-	if l := n.link.Load(); l.alive() && l.responses.Load() == responses {
-		l.end(err)
+	if l := n.link.Load(); l.alive() && !l.hasStreams() {
+		l.retire()
 	}
 	return failure
 }
@@ -287,7 +321,7 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 	}
 	local := map[uint32]*node{}
 	for i, each := range topology.Nodes {
-		n := ns.add(each.Address, false)
+		n := ns.add(each.Address, false, time.Duration(source.connectedIn.Load()))
 		n.datacenter, n.listed = each.Datacenter, true
 		if each.Up && each.Datacenter == ns.config.Datacenter {
 			local[uint32(i)] = n

@@ -70,7 +70,7 @@ func (c *Client) Watch(ctx context.Context, options WatchOptions, text string, v
 			if ctx.Err() != nil {
 				failure = errorOfContext(ctx)
 			}
-			// The stream that prepares its statement may be older than the password.
+			// The stream that it shares may be older than the password.
 			relogin := failure.Code == codes.Unauthenticated && c.config.PasswordFunc != nil && time.Since(w.failingSince) < 2*reloginPause
 			if ctx.Err() != nil || !failure.transient() && !relogin || time.Since(w.failingSince) > w.patience {
 				yield(Changes{}, failure)
@@ -104,20 +104,18 @@ func (w *watch) follow(ctx context.Context) *Error {
 	r.tried = append(r.tried, l)
 	l.watches.Add(1)
 	defer l.watches.Add(-1)
-	streaming, cancel := context.WithCancel(l.ctx)
-	defer cancel()
-	defer context.AfterFunc(ctx, cancel)()
 	request := &api.WatchRequest{Query: r.parts[0].Text, RawValues: r.parts[0].encoded, Keyspace: r.client.config.Keyspace,
 		Cursor: w.options.Cursor, Snapshot: w.options.Snapshot, RowBytesMax: w.options.RowBytesMax,
-		RowFormat: api.RowFormat_ROW_FORMAT_RAW, HeartbeatSeconds: 30}
+		RowFormat: api.RowFormat_ROW_FORMAT_RAW, HeartbeatSeconds: heartbeatSeconds}
 	if r.localOnly {
 		request.Consistency = LocalQuorum
 	}
-	stream, err := l.stub.Watch(streaming, request)
-	for err == nil {
-		var response *api.WatchResponse
-		if response, err = stream.Recv(); err != nil {
-			break
+	subscribed := l.subscribe(request)
+	defer subscribed.cancel()
+	for {
+		response, failure := subscribed.next(ctx)
+		if failure != nil {
+			return failure
 		}
 		if len(response.Columns) > 0 {
 			w.columns = columnsOf(response.Columns, nil)
@@ -131,7 +129,6 @@ func (w *watch) follow(ctx context.Context) *Error {
 			return nil
 		}
 	}
-	return errorOfCall(l.address, err)
 }
 
 func (w *watch) decode(response *api.WatchResponse) Changes {

@@ -292,7 +292,7 @@ func (x ErrorDetail_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorDetail_Kind.Descriptor instead.
 func (ErrorDetail_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26, 0}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{27, 0}
 }
 
 // Tells errors of one kind apart. Releases before 0.4 do not set it.
@@ -351,7 +351,7 @@ func (x ErrorDetail_Cause) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorDetail_Cause.Descriptor instead.
 func (ErrorDetail_Cause) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26, 1}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{27, 1}
 }
 
 type Change_Kind int32
@@ -425,13 +425,14 @@ func (x Change_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Change_Kind.Descriptor instead.
 func (Change_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{36, 0}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{37, 0}
 }
 
 // A value. None of the kinds set: null.
 //
 // Answers give each type its own kind below; `cql` for the other vectors, and for the empty value that some types have.
-// Bound values may be of the kind of their marker's type, `cql` or `literal`.
+// Bound values may be of the kind of their marker's type, `cql` or `literal`. An integer of any kind serves for each integer
+// type that holds it, and `text` for a UUID.
 type Value struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -2546,8 +2547,8 @@ func (*ExecuteResponse_SetKeyspace) isExecuteResponse_Result() {}
 
 func (*ExecuteResponse_SchemaChange) isExecuteResponse_Result() {}
 
-// The server's initial metadata comes at once: a stream that has it is connected. A message that is no SessionRequest
-// ends the stream with INVALID_ARGUMENT, after the calls before it were answered.
+// Do not wait for the server's initial metadata before you send: a proxy may hold it back. A message that is no
+// SessionRequest ends the stream with INVALID_ARGUMENT, after the calls before it were answered.
 type SessionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Calls         []*SessionCall         `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
@@ -2709,6 +2710,7 @@ func (*SessionCall_Batch) isSessionCall_Call() {}
 type SessionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Answers       []*SessionAnswer       `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
+	Notice        *Notice                `protobuf:"bytes,15,opt,name=notice,proto3" json:"notice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2750,6 +2752,69 @@ func (x *SessionResponse) GetAnswers() []*SessionAnswer {
 	return nil
 }
 
+func (x *SessionResponse) GetNotice() *Notice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+// A call of Session, Watch or WatchMany that has the metadata `tholos-notices: 1` gets a response with nothing but this at
+// once, and then every second. So a client can tell a slow request from a node that hangs, also behind a proxy.
+type Notice struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node is not ready. Go on with a new connection, which a load balancer may lead to another node.
+	Leave bool `protobuf:"varint,1,opt,name=leave,proto3" json:"leave,omitempty"`
+	// The next response is large, and no notice can overtake it.
+	LargeResponse bool `protobuf:"varint,2,opt,name=large_response,json=largeResponse,proto3" json:"large_response,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Notice) Reset() {
+	*x = Notice{}
+	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Notice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Notice) ProtoMessage() {}
+
+func (x *Notice) ProtoReflect() protoreflect.Message {
+	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Notice.ProtoReflect.Descriptor instead.
+func (*Notice) Descriptor() ([]byte, []int) {
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Notice) GetLeave() bool {
+	if x != nil {
+		return x.Leave
+	}
+	return false
+}
+
+func (x *Notice) GetLargeResponse() bool {
+	if x != nil {
+		return x.LargeResponse
+	}
+	return false
+}
+
 type SessionAnswer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2765,7 +2830,7 @@ type SessionAnswer struct {
 
 func (x *SessionAnswer) Reset() {
 	*x = SessionAnswer{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2842,7 @@ func (x *SessionAnswer) String() string {
 func (*SessionAnswer) ProtoMessage() {}
 
 func (x *SessionAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2855,7 @@ func (x *SessionAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionAnswer.ProtoReflect.Descriptor instead.
 func (*SessionAnswer) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{24}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SessionAnswer) GetId() uint64 {
@@ -2867,7 +2932,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +2944,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +2957,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{25}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Error) GetCode() uint32 {
@@ -2943,7 +3008,7 @@ type ErrorDetail struct {
 
 func (x *ErrorDetail) Reset() {
 	*x = ErrorDetail{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3020,7 @@ func (x *ErrorDetail) String() string {
 func (*ErrorDetail) ProtoMessage() {}
 
 func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3033,7 @@ func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorDetail.ProtoReflect.Descriptor instead.
 func (*ErrorDetail) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ErrorDetail) GetKind() ErrorDetail_Kind {
@@ -3100,7 +3165,7 @@ type ReplicaFailure struct {
 
 func (x *ReplicaFailure) Reset() {
 	*x = ReplicaFailure{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3177,7 @@ func (x *ReplicaFailure) String() string {
 func (*ReplicaFailure) ProtoMessage() {}
 
 func (x *ReplicaFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3190,7 @@ func (x *ReplicaFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaFailure.ProtoReflect.Descriptor instead.
 func (*ReplicaFailure) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{27}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReplicaFailure) GetHost() string {
@@ -3151,7 +3216,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3163,7 +3228,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3241,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{28}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TopologyRequest) GetKnownVersion() []byte {
@@ -3208,7 +3273,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3220,7 +3285,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3233,7 +3298,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{29}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Topology) GetVersion() []byte {
@@ -3305,7 +3370,7 @@ type TopologyNode struct {
 
 func (x *TopologyNode) Reset() {
 	*x = TopologyNode{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3317,7 +3382,7 @@ func (x *TopologyNode) String() string {
 func (*TopologyNode) ProtoMessage() {}
 
 func (x *TopologyNode) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3330,7 +3395,7 @@ func (x *TopologyNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyNode.ProtoReflect.Descriptor instead.
 func (*TopologyNode) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{30}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TopologyNode) GetHostId() []byte {
@@ -3378,7 +3443,7 @@ type KeyspacePlacement struct {
 
 func (x *KeyspacePlacement) Reset() {
 	*x = KeyspacePlacement{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3455,7 @@ func (x *KeyspacePlacement) String() string {
 func (*KeyspacePlacement) ProtoMessage() {}
 
 func (x *KeyspacePlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3403,7 +3468,7 @@ func (x *KeyspacePlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyspacePlacement.ProtoReflect.Descriptor instead.
 func (*KeyspacePlacement) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{31}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *KeyspacePlacement) GetKeyspace() string {
@@ -3432,7 +3497,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3444,7 +3509,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3457,7 +3522,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{32}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Placement) GetLastTokens() []int64 {
@@ -3483,7 +3548,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3495,7 +3560,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3508,7 +3573,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{33}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Replicas) GetNodes() []uint32 {
@@ -3539,7 +3604,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3616,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3629,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{34}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WatchRequest) GetQuery() string {
@@ -3651,13 +3716,14 @@ type WatchResponse struct {
 	PartitionKeySize  uint32    `protobuf:"varint,5,opt,name=partition_key_size,json=partitionKeySize,proto3" json:"partition_key_size,omitempty"`
 	ClusteringKeySize uint32    `protobuf:"varint,6,opt,name=clustering_key_size,json=clusteringKeySize,proto3" json:"clustering_key_size,omitempty"`
 	StaticColumns     []string  `protobuf:"bytes,7,rep,name=static_columns,json=staticColumns,proto3" json:"static_columns,omitempty"`
+	Notice            *Notice   `protobuf:"bytes,15,opt,name=notice,proto3" json:"notice,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3735,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3748,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{35}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WatchResponse) GetChanges() []*Change {
@@ -3734,6 +3800,13 @@ func (x *WatchResponse) GetStaticColumns() []string {
 	return nil
 }
 
+func (x *WatchResponse) GetNotice() *Notice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
 type Change struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Change_Kind            `protobuf:"varint,1,opt,name=kind,proto3,enum=tholos.v1.Change_Kind" json:"kind,omitempty"`
@@ -3753,7 +3826,7 @@ type Change struct {
 
 func (x *Change) Reset() {
 	*x = Change{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3765,7 +3838,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3778,7 +3851,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{36}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Change) GetKind() Change_Kind {
@@ -3855,7 +3928,7 @@ type RangeBound struct {
 
 func (x *RangeBound) Reset() {
 	*x = RangeBound{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +3940,7 @@ func (x *RangeBound) String() string {
 func (*RangeBound) ProtoMessage() {}
 
 func (x *RangeBound) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +3953,7 @@ func (x *RangeBound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeBound.ProtoReflect.Descriptor instead.
 func (*RangeBound) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{37}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RangeBound) GetValues() []*Value {
@@ -3899,16 +3972,20 @@ func (x *RangeBound) GetInclusive() bool {
 
 // The watches go on after the client has closed its side.
 type WatchManyRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`      // chosen by the client, unique among its open watches
-	Start         *WatchRequest          `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"` // If this is not set, the watch is cancelled.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`      // chosen by the client, unique among its open watches
+	Start *WatchRequest          `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"` // If this is not set, the watch is cancelled.
+	// With `start`: the watch pauses while so many bytes of its WatchManyResponses have not been credited. So a slow
+	// consumer need not hold up the other watches. 0: no limit.
+	WindowBytes   uint32         `protobuf:"varint,3,opt,name=window_bytes,json=windowBytes,proto3" json:"window_bytes,omitempty"`
+	Credits       []*WatchCredit `protobuf:"bytes,4,rep,name=credits,proto3" json:"credits,omitempty"` // A request that has any does nothing else.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WatchManyRequest) Reset() {
 	*x = WatchManyRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[38]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +3997,7 @@ func (x *WatchManyRequest) String() string {
 func (*WatchManyRequest) ProtoMessage() {}
 
 func (x *WatchManyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[38]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4010,7 @@ func (x *WatchManyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchManyRequest.ProtoReflect.Descriptor instead.
 func (*WatchManyRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{38}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WatchManyRequest) GetId() uint64 {
@@ -3950,6 +4027,72 @@ func (x *WatchManyRequest) GetStart() *WatchRequest {
 	return nil
 }
 
+func (x *WatchManyRequest) GetWindowBytes() uint32 {
+	if x != nil {
+		return x.WindowBytes
+	}
+	return 0
+}
+
+func (x *WatchManyRequest) GetCredits() []*WatchCredit {
+	if x != nil {
+		return x.Credits
+	}
+	return nil
+}
+
+type WatchCredit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Bytes         uint32                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"` // the encoded sizes of responses that the consumer has taken
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchCredit) Reset() {
+	*x = WatchCredit{}
+	mi := &file_tholos_v1_tholos_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchCredit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchCredit) ProtoMessage() {}
+
+func (x *WatchCredit) ProtoReflect() protoreflect.Message {
+	mi := &file_tholos_v1_tholos_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchCredit.ProtoReflect.Descriptor instead.
+func (*WatchCredit) Descriptor() ([]byte, []int) {
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *WatchCredit) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *WatchCredit) GetBytes() uint32 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 type WatchManyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3958,13 +4101,14 @@ type WatchManyResponse struct {
 	//	*WatchManyResponse_Response
 	//	*WatchManyResponse_Error
 	Result        isWatchManyResponse_Result `protobuf_oneof:"result"`
+	Notice        *Notice                    `protobuf:"bytes,15,opt,name=notice,proto3" json:"notice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WatchManyResponse) Reset() {
 	*x = WatchManyResponse{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[39]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3976,7 +4120,7 @@ func (x *WatchManyResponse) String() string {
 func (*WatchManyResponse) ProtoMessage() {}
 
 func (x *WatchManyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[39]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3989,7 +4133,7 @@ func (x *WatchManyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchManyResponse.ProtoReflect.Descriptor instead.
 func (*WatchManyResponse) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{39}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WatchManyResponse) GetId() uint64 {
@@ -4024,6 +4168,13 @@ func (x *WatchManyResponse) GetError() *Error {
 	return nil
 }
 
+func (x *WatchManyResponse) GetNotice() *Notice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
 type isWatchManyResponse_Result interface {
 	isWatchManyResponse_Result()
 }
@@ -4052,7 +4203,7 @@ type RpcStatus struct {
 
 func (x *RpcStatus) Reset() {
 	*x = RpcStatus{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[40]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4064,7 +4215,7 @@ func (x *RpcStatus) String() string {
 func (*RpcStatus) ProtoMessage() {}
 
 func (x *RpcStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[40]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4077,7 +4228,7 @@ func (x *RpcStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RpcStatus.ProtoReflect.Descriptor instead.
 func (*RpcStatus) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{40}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RpcStatus) GetCode() int32 {
@@ -4300,9 +4451,13 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x05batch\x18\x05 \x01(\v2\x17.tholos.v1.BatchRequestH\x00R\x05batch\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x04 \x01(\rR\ttimeoutMsB\x06\n" +
-	"\x04call\"E\n" +
+	"\x04call\"p\n" +
 	"\x0fSessionResponse\x122\n" +
-	"\aanswers\x18\x01 \x03(\v2\x18.tholos.v1.SessionAnswerR\aanswers\"\xc3\x01\n" +
+	"\aanswers\x18\x01 \x03(\v2\x18.tholos.v1.SessionAnswerR\aanswers\x12)\n" +
+	"\x06notice\x18\x0f \x01(\v2\x11.tholos.v1.NoticeR\x06notice\"E\n" +
+	"\x06Notice\x12\x14\n" +
+	"\x05leave\x18\x01 \x01(\bR\x05leave\x12%\n" +
+	"\x0elarge_response\x18\x02 \x01(\bR\rlargeResponse\"\xc3\x01\n" +
 	"\rSessionAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x126\n" +
 	"\aprepare\x18\x02 \x01(\v2\x1a.tholos.v1.PrepareResponseH\x00R\aprepare\x126\n" +
@@ -4410,7 +4565,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"row_format\x18\b \x01(\x0e2\x14.tholos.v1.RowFormatR\trowFormat\x12+\n" +
 	"\x11heartbeat_seconds\x18\t \x01(\rR\x10heartbeatSeconds\x12\"\n" +
 	"\rrow_bytes_max\x18\n" +
-	" \x01(\rR\vrowBytesMax\"\xa3\x02\n" +
+	" \x01(\rR\vrowBytesMax\"\xce\x02\n" +
 	"\rWatchResponse\x12+\n" +
 	"\achanges\x18\x01 \x03(\v2\x11.tholos.v1.ChangeR\achanges\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\fR\x06cursor\x12\x1b\n" +
@@ -4418,7 +4573,8 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\acolumns\x18\x04 \x03(\v2\x11.tholos.v1.ColumnR\acolumns\x12,\n" +
 	"\x12partition_key_size\x18\x05 \x01(\rR\x10partitionKeySize\x12.\n" +
 	"\x13clustering_key_size\x18\x06 \x01(\rR\x11clusteringKeySize\x12%\n" +
-	"\x0estatic_columns\x18\a \x03(\tR\rstaticColumns\"\xd3\x03\n" +
+	"\x0estatic_columns\x18\a \x03(\tR\rstaticColumns\x12)\n" +
+	"\x06notice\x18\x0f \x01(\v2\x11.tholos.v1.NoticeR\x06notice\"\xd3\x03\n" +
 	"\x06Change\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.tholos.v1.Change.KindR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12 \n" +
@@ -4448,14 +4604,20 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\n" +
 	"RangeBound\x12(\n" +
 	"\x06values\x18\x01 \x03(\v2\x10.tholos.v1.ValueR\x06values\x12\x1c\n" +
-	"\tinclusive\x18\x02 \x01(\bR\tinclusive\"Q\n" +
+	"\tinclusive\x18\x02 \x01(\bR\tinclusive\"\xa6\x01\n" +
 	"\x10WatchManyRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12-\n" +
-	"\x05start\x18\x02 \x01(\v2\x17.tholos.v1.WatchRequestR\x05start\"\x8f\x01\n" +
+	"\x05start\x18\x02 \x01(\v2\x17.tholos.v1.WatchRequestR\x05start\x12!\n" +
+	"\fwindow_bytes\x18\x03 \x01(\rR\vwindowBytes\x120\n" +
+	"\acredits\x18\x04 \x03(\v2\x16.tholos.v1.WatchCreditR\acredits\"3\n" +
+	"\vWatchCredit\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\rR\x05bytes\"\xba\x01\n" +
 	"\x11WatchManyResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x126\n" +
 	"\bresponse\x18\x02 \x01(\v2\x18.tholos.v1.WatchResponseH\x00R\bresponse\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x10.tholos.v1.ErrorH\x00R\x05errorB\b\n" +
+	"\x05error\x18\x03 \x01(\v2\x10.tholos.v1.ErrorH\x00R\x05error\x12)\n" +
+	"\x06notice\x18\x0f \x01(\v2\x11.tholos.v1.NoticeR\x06noticeB\b\n" +
 	"\x06result\"i\n" +
 	"\tRpcStatus\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x18\n" +
@@ -4502,7 +4664,7 @@ func file_tholos_v1_tholos_proto_rawDescGZIP() []byte {
 }
 
 var file_tholos_v1_tholos_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_tholos_v1_tholos_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_tholos_v1_tholos_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_tholos_v1_tholos_proto_goTypes = []any{
 	(Consistency)(0),          // 0: tholos.v1.Consistency
 	(RowFormat)(0),            // 1: tholos.v1.RowFormat
@@ -4534,24 +4696,26 @@ var file_tholos_v1_tholos_proto_goTypes = []any{
 	(*SessionRequest)(nil),    // 27: tholos.v1.SessionRequest
 	(*SessionCall)(nil),       // 28: tholos.v1.SessionCall
 	(*SessionResponse)(nil),   // 29: tholos.v1.SessionResponse
-	(*SessionAnswer)(nil),     // 30: tholos.v1.SessionAnswer
-	(*Error)(nil),             // 31: tholos.v1.Error
-	(*ErrorDetail)(nil),       // 32: tholos.v1.ErrorDetail
-	(*ReplicaFailure)(nil),    // 33: tholos.v1.ReplicaFailure
-	(*TopologyRequest)(nil),   // 34: tholos.v1.TopologyRequest
-	(*Topology)(nil),          // 35: tholos.v1.Topology
-	(*TopologyNode)(nil),      // 36: tholos.v1.TopologyNode
-	(*KeyspacePlacement)(nil), // 37: tholos.v1.KeyspacePlacement
-	(*Placement)(nil),         // 38: tholos.v1.Placement
-	(*Replicas)(nil),          // 39: tholos.v1.Replicas
-	(*WatchRequest)(nil),      // 40: tholos.v1.WatchRequest
-	(*WatchResponse)(nil),     // 41: tholos.v1.WatchResponse
-	(*Change)(nil),            // 42: tholos.v1.Change
-	(*RangeBound)(nil),        // 43: tholos.v1.RangeBound
-	(*WatchManyRequest)(nil),  // 44: tholos.v1.WatchManyRequest
-	(*WatchManyResponse)(nil), // 45: tholos.v1.WatchManyResponse
-	(*RpcStatus)(nil),         // 46: tholos.v1.RpcStatus
-	(*anypb.Any)(nil),         // 47: google.protobuf.Any
+	(*Notice)(nil),            // 30: tholos.v1.Notice
+	(*SessionAnswer)(nil),     // 31: tholos.v1.SessionAnswer
+	(*Error)(nil),             // 32: tholos.v1.Error
+	(*ErrorDetail)(nil),       // 33: tholos.v1.ErrorDetail
+	(*ReplicaFailure)(nil),    // 34: tholos.v1.ReplicaFailure
+	(*TopologyRequest)(nil),   // 35: tholos.v1.TopologyRequest
+	(*Topology)(nil),          // 36: tholos.v1.Topology
+	(*TopologyNode)(nil),      // 37: tholos.v1.TopologyNode
+	(*KeyspacePlacement)(nil), // 38: tholos.v1.KeyspacePlacement
+	(*Placement)(nil),         // 39: tholos.v1.Placement
+	(*Replicas)(nil),          // 40: tholos.v1.Replicas
+	(*WatchRequest)(nil),      // 41: tholos.v1.WatchRequest
+	(*WatchResponse)(nil),     // 42: tholos.v1.WatchResponse
+	(*Change)(nil),            // 43: tholos.v1.Change
+	(*RangeBound)(nil),        // 44: tholos.v1.RangeBound
+	(*WatchManyRequest)(nil),  // 45: tholos.v1.WatchManyRequest
+	(*WatchCredit)(nil),       // 46: tholos.v1.WatchCredit
+	(*WatchManyResponse)(nil), // 47: tholos.v1.WatchManyResponse
+	(*RpcStatus)(nil),         // 48: tholos.v1.RpcStatus
+	(*anypb.Any)(nil),         // 49: google.protobuf.Any
 }
 var file_tholos_v1_tholos_proto_depIdxs = []int32{
 	7,  // 0: tholos.v1.Value.decimal:type_name -> tholos.v1.Decimal
@@ -4591,53 +4755,57 @@ var file_tholos_v1_tholos_proto_depIdxs = []int32{
 	15, // 34: tholos.v1.SessionCall.prepare:type_name -> tholos.v1.PrepareRequest
 	22, // 35: tholos.v1.SessionCall.execute:type_name -> tholos.v1.ExecuteRequest
 	20, // 36: tholos.v1.SessionCall.batch:type_name -> tholos.v1.BatchRequest
-	30, // 37: tholos.v1.SessionResponse.answers:type_name -> tholos.v1.SessionAnswer
-	16, // 38: tholos.v1.SessionAnswer.prepare:type_name -> tholos.v1.PrepareResponse
-	26, // 39: tholos.v1.SessionAnswer.execute:type_name -> tholos.v1.ExecuteResponse
-	31, // 40: tholos.v1.SessionAnswer.error:type_name -> tholos.v1.Error
-	32, // 41: tholos.v1.Error.detail:type_name -> tholos.v1.ErrorDetail
-	3,  // 42: tholos.v1.ErrorDetail.kind:type_name -> tholos.v1.ErrorDetail.Kind
-	33, // 43: tholos.v1.ErrorDetail.reasons:type_name -> tholos.v1.ReplicaFailure
-	4,  // 44: tholos.v1.ErrorDetail.cause:type_name -> tholos.v1.ErrorDetail.Cause
-	36, // 45: tholos.v1.Topology.nodes:type_name -> tholos.v1.TopologyNode
-	37, // 46: tholos.v1.Topology.keyspaces:type_name -> tholos.v1.KeyspacePlacement
-	38, // 47: tholos.v1.Topology.placements:type_name -> tholos.v1.Placement
-	39, // 48: tholos.v1.Placement.replicas:type_name -> tholos.v1.Replicas
-	6,  // 49: tholos.v1.WatchRequest.values:type_name -> tholos.v1.Value
-	0,  // 50: tholos.v1.WatchRequest.consistency:type_name -> tholos.v1.Consistency
-	1,  // 51: tholos.v1.WatchRequest.row_format:type_name -> tholos.v1.RowFormat
-	42, // 52: tholos.v1.WatchResponse.changes:type_name -> tholos.v1.Change
-	14, // 53: tholos.v1.WatchResponse.columns:type_name -> tholos.v1.Column
-	5,  // 54: tholos.v1.Change.kind:type_name -> tholos.v1.Change.Kind
-	23, // 55: tholos.v1.Change.row:type_name -> tholos.v1.Row
-	43, // 56: tholos.v1.Change.start:type_name -> tholos.v1.RangeBound
-	43, // 57: tholos.v1.Change.end:type_name -> tholos.v1.RangeBound
-	6,  // 58: tholos.v1.RangeBound.values:type_name -> tholos.v1.Value
-	40, // 59: tholos.v1.WatchManyRequest.start:type_name -> tholos.v1.WatchRequest
-	41, // 60: tholos.v1.WatchManyResponse.response:type_name -> tholos.v1.WatchResponse
-	31, // 61: tholos.v1.WatchManyResponse.error:type_name -> tholos.v1.Error
-	47, // 62: tholos.v1.RpcStatus.details:type_name -> google.protobuf.Any
-	15, // 63: tholos.v1.Tholos.Prepare:input_type -> tholos.v1.PrepareRequest
-	22, // 64: tholos.v1.Tholos.Execute:input_type -> tholos.v1.ExecuteRequest
-	20, // 65: tholos.v1.Tholos.Batch:input_type -> tholos.v1.BatchRequest
-	22, // 66: tholos.v1.Tholos.Query:input_type -> tholos.v1.ExecuteRequest
-	27, // 67: tholos.v1.Tholos.Session:input_type -> tholos.v1.SessionRequest
-	34, // 68: tholos.v1.Tholos.GetTopology:input_type -> tholos.v1.TopologyRequest
-	40, // 69: tholos.v1.Tholos.Watch:input_type -> tholos.v1.WatchRequest
-	44, // 70: tholos.v1.Tholos.WatchMany:input_type -> tholos.v1.WatchManyRequest
-	16, // 71: tholos.v1.Tholos.Prepare:output_type -> tholos.v1.PrepareResponse
-	26, // 72: tholos.v1.Tholos.Execute:output_type -> tholos.v1.ExecuteResponse
-	26, // 73: tholos.v1.Tholos.Batch:output_type -> tholos.v1.ExecuteResponse
-	26, // 74: tholos.v1.Tholos.Query:output_type -> tholos.v1.ExecuteResponse
-	29, // 75: tholos.v1.Tholos.Session:output_type -> tholos.v1.SessionResponse
-	35, // 76: tholos.v1.Tholos.GetTopology:output_type -> tholos.v1.Topology
-	41, // 77: tholos.v1.Tholos.Watch:output_type -> tholos.v1.WatchResponse
-	45, // 78: tholos.v1.Tholos.WatchMany:output_type -> tholos.v1.WatchManyResponse
-	71, // [71:79] is the sub-list for method output_type
-	63, // [63:71] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	31, // 37: tholos.v1.SessionResponse.answers:type_name -> tholos.v1.SessionAnswer
+	30, // 38: tholos.v1.SessionResponse.notice:type_name -> tholos.v1.Notice
+	16, // 39: tholos.v1.SessionAnswer.prepare:type_name -> tholos.v1.PrepareResponse
+	26, // 40: tholos.v1.SessionAnswer.execute:type_name -> tholos.v1.ExecuteResponse
+	32, // 41: tholos.v1.SessionAnswer.error:type_name -> tholos.v1.Error
+	33, // 42: tholos.v1.Error.detail:type_name -> tholos.v1.ErrorDetail
+	3,  // 43: tholos.v1.ErrorDetail.kind:type_name -> tholos.v1.ErrorDetail.Kind
+	34, // 44: tholos.v1.ErrorDetail.reasons:type_name -> tholos.v1.ReplicaFailure
+	4,  // 45: tholos.v1.ErrorDetail.cause:type_name -> tholos.v1.ErrorDetail.Cause
+	37, // 46: tholos.v1.Topology.nodes:type_name -> tholos.v1.TopologyNode
+	38, // 47: tholos.v1.Topology.keyspaces:type_name -> tholos.v1.KeyspacePlacement
+	39, // 48: tholos.v1.Topology.placements:type_name -> tholos.v1.Placement
+	40, // 49: tholos.v1.Placement.replicas:type_name -> tholos.v1.Replicas
+	6,  // 50: tholos.v1.WatchRequest.values:type_name -> tholos.v1.Value
+	0,  // 51: tholos.v1.WatchRequest.consistency:type_name -> tholos.v1.Consistency
+	1,  // 52: tholos.v1.WatchRequest.row_format:type_name -> tholos.v1.RowFormat
+	43, // 53: tholos.v1.WatchResponse.changes:type_name -> tholos.v1.Change
+	14, // 54: tholos.v1.WatchResponse.columns:type_name -> tholos.v1.Column
+	30, // 55: tholos.v1.WatchResponse.notice:type_name -> tholos.v1.Notice
+	5,  // 56: tholos.v1.Change.kind:type_name -> tholos.v1.Change.Kind
+	23, // 57: tholos.v1.Change.row:type_name -> tholos.v1.Row
+	44, // 58: tholos.v1.Change.start:type_name -> tholos.v1.RangeBound
+	44, // 59: tholos.v1.Change.end:type_name -> tholos.v1.RangeBound
+	6,  // 60: tholos.v1.RangeBound.values:type_name -> tholos.v1.Value
+	41, // 61: tholos.v1.WatchManyRequest.start:type_name -> tholos.v1.WatchRequest
+	46, // 62: tholos.v1.WatchManyRequest.credits:type_name -> tholos.v1.WatchCredit
+	42, // 63: tholos.v1.WatchManyResponse.response:type_name -> tholos.v1.WatchResponse
+	32, // 64: tholos.v1.WatchManyResponse.error:type_name -> tholos.v1.Error
+	30, // 65: tholos.v1.WatchManyResponse.notice:type_name -> tholos.v1.Notice
+	49, // 66: tholos.v1.RpcStatus.details:type_name -> google.protobuf.Any
+	15, // 67: tholos.v1.Tholos.Prepare:input_type -> tholos.v1.PrepareRequest
+	22, // 68: tholos.v1.Tholos.Execute:input_type -> tholos.v1.ExecuteRequest
+	20, // 69: tholos.v1.Tholos.Batch:input_type -> tholos.v1.BatchRequest
+	22, // 70: tholos.v1.Tholos.Query:input_type -> tholos.v1.ExecuteRequest
+	27, // 71: tholos.v1.Tholos.Session:input_type -> tholos.v1.SessionRequest
+	35, // 72: tholos.v1.Tholos.GetTopology:input_type -> tholos.v1.TopologyRequest
+	41, // 73: tholos.v1.Tholos.Watch:input_type -> tholos.v1.WatchRequest
+	45, // 74: tholos.v1.Tholos.WatchMany:input_type -> tholos.v1.WatchManyRequest
+	16, // 75: tholos.v1.Tholos.Prepare:output_type -> tholos.v1.PrepareResponse
+	26, // 76: tholos.v1.Tholos.Execute:output_type -> tholos.v1.ExecuteResponse
+	26, // 77: tholos.v1.Tholos.Batch:output_type -> tholos.v1.ExecuteResponse
+	26, // 78: tholos.v1.Tholos.Query:output_type -> tholos.v1.ExecuteResponse
+	29, // 79: tholos.v1.Tholos.Session:output_type -> tholos.v1.SessionResponse
+	36, // 80: tholos.v1.Tholos.GetTopology:output_type -> tholos.v1.Topology
+	42, // 81: tholos.v1.Tholos.Watch:output_type -> tholos.v1.WatchResponse
+	47, // 82: tholos.v1.Tholos.WatchMany:output_type -> tholos.v1.WatchManyResponse
+	75, // [75:83] is the sub-list for method output_type
+	67, // [67:75] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_tholos_v1_tholos_proto_init() }
@@ -4690,12 +4858,12 @@ func file_tholos_v1_tholos_proto_init() {
 		(*SessionCall_Execute)(nil),
 		(*SessionCall_Batch)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[24].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[25].OneofWrappers = []any{
 		(*SessionAnswer_Prepare)(nil),
 		(*SessionAnswer_Execute)(nil),
 		(*SessionAnswer_Error)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[39].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[41].OneofWrappers = []any{
 		(*WatchManyResponse_Response)(nil),
 		(*WatchManyResponse_Error)(nil),
 	}
@@ -4705,7 +4873,7 @@ func file_tholos_v1_tholos_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_tholos_v1_tholos_proto_rawDesc), len(file_tholos_v1_tholos_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   41,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,6 +27,7 @@ from ._settings import Consistency, ScanOptions, Settings
 from ._values import EMPTY, UNSET, Duration, Row, Time
 from ._watch import Bound, Change, Changes, Watch
 
+__version__ = "0.6.0"
 __all__ = ["EMPTY", "UNSET", "AlreadyExistsError", "AppliedError", "AsyncClient", "AsyncRows", "AuthenticationError", "Batch", "Bound",
            "Change", "Changes", "Client", "Consistency", "CqlSyntaxError", "CursorExpiredError", "Duration", "Error", "FailedRow",
            "FailedRowsError", "InvalidRequestError", "Options", "OverloadedError", "PermissionDeniedError", "ReplicaFailureError",

@@ -12,7 +12,7 @@ from typing import Any, ClassVar, Literal, Protocol, TypedDict
 
 from ._errors import TRANSIENT, Error, cause_of, error_of_answer, refusal
 from ._load import RETRIES_PER_REQUEST
-from ._nodes import RELOGIN_SECONDS, Node
+from ._nodes import Node
 from ._prepared import READS, WRITES, Prepared, first_word
 from ._session import CALL_IDS
 from ._settings import Consistency
@@ -32,6 +32,8 @@ Page = tuple[api.ExecuteResponse, Columns | None]
 LEVELS = {name.removeprefix("CONSISTENCY_"): number for name, number in api.Consistency.items()}
 LOCAL_LEVELS = {name for name in LEVELS if name.startswith("LOCAL_")}
 ATTEMPTS_MAX, REQUEST_BYTES_MAX = 32, 63 << 20
+RELOGIN_SECONDS = 1.0
+PREPARATIONS_MAX = 4  # in one attempt. Behind a proxy, the next stream may reach another node than the one that has prepared.
 GRACE_SECONDS = 0.1  # The node's own timeout says more than the client's.
 JITTER = random.SystemRandom()  # An application may seed the module's generator, and forked workers would share its state.
 
@@ -103,7 +105,7 @@ class Call:
             self._stamp(options)
         self._first: Prepared | None = None
         self._key: list[bytes] | None = None  # It is set once the values are bound.
-        self._deadline = 0.0
+        self._deadline, self._address = 0.0, ""  # of the last attempt
         self._tried: list[Node] = []
         self._uncertain = False  # An attempt may have been applied.
 
@@ -125,7 +127,7 @@ class Call:
         """Returns one page."""
         if (tracer := self._shared.settings.get("tracer")) is None:
             return await self._run_in_turn()
-        with traced(tracer, self._operation, [text for text, _, _ in self._parts], self._keyspace, self._level):
+        with traced(tracer, self._operation, [text for text, _, _ in self._parts], self._keyspace, self._level, lambda: self._address):
             return await self._run_in_turn()
 
     async def bound_values(self, waiting: Waiting) -> bytes:
@@ -233,12 +235,13 @@ class Call:
         if self._key is None:
             await self._bind(None)
         node = self._pick()
-        try:
-            return await self._execute(node)
-        except Error as error:
-            if error.code != "NOT_FOUND":
-                raise
-        await self._bind(node)
+        for _ in range(PREPARATIONS_MAX):
+            try:
+                return await self._execute(node)
+            except Error as error:
+                if error.code != "NOT_FOUND":
+                    raise
+            await self._bind(node)
         return await self._execute(node)
 
     async def _execute(self, node: Node) -> Page:
@@ -267,13 +270,13 @@ class Call:
         encoded = message.SerializeToString()
         if len(encoded) > REQUEST_BYTES_MAX:
             raise refusal(f"a request may have {REQUEST_BYTES_MAX} bytes")
-        session, waiter = self._process.nodes.session(node), self._waiting.waiter()
+        session, waiter, self._address = self._process.nodes.session(node), self._waiting.waiter(), node.address
         session.submit(call_id, encoded, waiter.post)
         try:
             self._waiting.flush(session)
-            outcome: api.SessionAnswer | Error = await waiter.get(seconds + GRACE_SECONDS) or session.abandon(call_id)
+            outcome: api.SessionAnswer | Error = await waiter.get(seconds + GRACE_SECONDS) or session.abandon(call_id, is_overdue=True)
         except BaseException:
-            session.abandon(call_id)
+            session.abandon(call_id, is_overdue=False)
             raise
         if not isinstance(outcome, Error) and not outcome.HasField("error"):
             return outcome
@@ -282,7 +285,6 @@ class Call:
         if cause_of(error) != api.ErrorDetail.RATE_LIMIT:
             self._tried.append(node)
         error.maybe_applied &= request is self.request
-        session.refused |= error.code == "UNAUTHENTICATED"
         raise error
 
     async def _prepare(self, text: str, node: Node | None) -> Prepared:

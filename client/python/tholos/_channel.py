@@ -11,11 +11,12 @@ import struct
 import threading
 import time
 import urllib.parse
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 
 import hpack
 
 from ._errors import CODE_NAMES, LOG, Error
+from ._locks import inside, new_lock
 from ._login import Login
 from ._wire import Wire
 
@@ -26,7 +27,13 @@ FRAME_HEAD, MESSAGE_HEAD, SETTING = struct.Struct(">IBI"), struct.Struct(">BI"),
 DEFAULT_WINDOW, STREAM_WINDOW, CONNECTION_WINDOW = 65535, 256 << 10, 1 << 30
 FRAME_BYTES_MAX, HEADER_BYTES_MAX, MESSAGE_BYTES_MAX, STREAM_ID_MAX = 1 << 20, 1 << 20, 256 << 20, (1 << 31) - 1
 CANCEL = (8).to_bytes(4)
-CODES_OF_HTTP = {"401": "UNAUTHENTICATED", "403": "PERMISSION_DENIED", "404": "UNIMPLEMENTED"}
+REFUSED_STREAM = 7
+# These are from gRPC's documents http-grpc-status-mapping.md and PROTOCOL-HTTP2.md. Other statuses are UNKNOWN, and other errors INTERNAL.
+CODES_OF_HTTP = {"400": "INTERNAL", "401": "UNAUTHENTICATED", "403": "PERMISSION_DENIED", "404": "UNIMPLEMENTED",
+                 **dict.fromkeys(("429", "502", "503", "504"), "UNAVAILABLE")}
+CODES_OF_RESETS = {REFUSED_STREAM: "UNAVAILABLE", 8: "CANCELLED", 11: "RESOURCE_EXHAUSTED", 12: "PERMISSION_DENIED"}
+# A distrusted connection is replaced at an age that doubles from the first to the second of these, unless it has reached the third.
+FIRST_AGE_SECONDS, LONGEST_AGE_SECONDS, PROVEN_AGE_SECONDS = 0.1, 3.2, 10
 
 
 def frame(kind: int, flags: int, stream_id: int, payload: bytes | bytearray = b"") -> bytes:
@@ -73,13 +80,14 @@ def without_padding(flags: int, payload: bytes) -> bytes:
 
 
 class Stream:
-    """One call. Thread-safe. `on_change` is called without a lock when there is something to see, and must not block."""
+    """One call. Thread-safe. `on_change` is called by one thread at a time when there is something to see, and must not block."""
 
-    def __init__(self, connection: Connection, method: str, on_change: Callable[[], None], window: int) -> None:
+    def __init__(self, connection: Connection, method: str, on_change: Callable[[], None], window: int,
+                 metadata: Sequence[tuple[str, str]]) -> None:
         self.headers: dict[str, str] | None = None  # of the response
         self.end: Error | None = None  # It is set after the last message has arrived. Its code is OK after success.
-        self.dropped = False  # A finalizer, which must take no lock, sets this, so that another thread cancels the call.
-        self.method, self.on_change, self.connection = method, on_change, connection
+        self.was_refused = False  # It has ended, and HTTP/2 guarantees that it has had no effect.
+        self.method, self.metadata, self.on_change, self.connection = method, metadata, on_change, connection
         # The connection's lock guards the others.
         self.id, self.send_window, self.receive_window, self.owed = 0, 0, window, 0
         self.unsent, self.closes = bytearray(), False
@@ -89,23 +97,28 @@ class Stream:
     def send(self, message: bytes, last: bool = False) -> None:
         self.connection.send(self, message, last)
 
+    def end_sending(self) -> None:
+        self.connection.end_sending(self)
+
     def take(self) -> bytes | None:
         """Returns the next message that has arrived. While one waits, the node can send at most the stream's window."""
         return self.connection.take(self) if self.messages else None
 
-    def cancel(self) -> None:
-        self.connection.cancel(self)
+    def cancel(self, why: Error) -> None:
+        self.connection.cancel(self, why)
 
 
 class Connection:
     """Thread-safe."""
 
     def __init__(self, address: str, login: Login) -> None:
-        self.takes_streams = True
-        self.began_at = math.inf  # The monotonic time at which it had its password.
+        self.takes_streams, self.has_settings, self.got_goaway = True, False, False
+        # These are monotonic times. It begins when it has its password, and the channel replaces it at the last one.
+        self.made_at, self.began_at, self.replace_at = time.monotonic(), math.inf, math.inf
         self.ended: Error | None = None
         self._address, self._login, self._process = address, login, os.getpid()
-        self._lock = threading.Lock()
+        self._input = bytearray()
+        self._lock, self._notifying = new_lock(), new_lock()
         self._wire: Wire | None = None
         self._common_headers: list[tuple[str, str]] = []
         self._streams: dict[int, Stream] = {}
@@ -115,7 +128,6 @@ class Connection:
         self._next_id, self._streams_max, self._frame_bytes_max = 1, 0, 16384
         self._send_window = self._initial_window = DEFAULT_WINDOW
         self._owed = 0
-        self._has_settings = False
         self._decoder, self._header_block, self._header_flags = hpack.Decoder(HEADER_BYTES_MAX), b"", 0
 
     def start(self) -> None:
@@ -123,7 +135,10 @@ class Connection:
 
     def open(self, stream: Stream) -> None:
         with self._lock:
+            if stream.end is not None:
+                return
             if self.ended is not None or not self.takes_streams:
+                stream.was_refused = self.has_settings
                 self._finish(stream, self.ended or self._error("UNAVAILABLE", "the connection is closing"))
             else:
                 self._queued.append(stream)
@@ -140,6 +155,14 @@ class Connection:
                 self._frame_unsent(stream)
                 self._flush()
 
+    def end_sending(self, stream: Stream) -> None:
+        """The stream must have begun."""
+        with self._lock:
+            stream.closes = True
+            if stream.end is None and not stream.unsent:
+                self._output.append(frame(DATA, END_STREAM, stream.id))
+                self._flush()
+
     def take(self, stream: Stream) -> bytes | None:
         with self._lock:
             message = stream.messages.popleft() if stream.messages else None
@@ -147,13 +170,23 @@ class Connection:
                 self._flush()
             return message
 
-    def cancel(self, stream: Stream) -> None:
-        if self._process != os.getpid():
-            return
+    def cancel(self, stream: Stream, why: Error) -> None:
         with self._lock:
             if stream.end is None:
-                self._reset(stream, self._error("CANCELLED", "the call was cancelled"))
+                self._reset(stream, why)
                 self._flush()
+        self._notify()
+
+    def arriving_bytes(self) -> int:
+        """Of the frames and messages that have begun to arrive."""
+        with self._lock:
+            return len(self._input) + sum(len(stream.partial) for stream in self._streams.values())
+
+    def retire(self) -> None:
+        """It takes no further stream, and ends with its last one."""
+        with self._lock:
+            self._drain()
+            self._flush()
         self._notify()
 
     def close(self, why: Error) -> None:
@@ -169,27 +202,33 @@ class Connection:
         return Error(code, f"{self._address}: {text}")
 
     def _notify(self) -> None:
-        if self._changed:
-            with self._lock:
-                changed, self._changed = self._changed, {}
-            for stream in changed:
-                stream.on_change()
+        """One thread at a time does this for all, so that messages are taken in their order."""
+        while self._changed and not self._notifying._is_owned() and self._notifying.acquire(False):
+            try:
+                with self._lock:
+                    changed, self._changed = self._changed, {}
+                for stream in changed:
+                    stream.on_change()
+            finally:
+                self._notifying.release()
 
     def _run(self) -> None:
         wire, why = None, "the connection has ended"
         try:
             authorization, context = self._login.authorization(), self._login.tls_context()
             self.began_at = time.monotonic()
-            wire = Wire(self._address, context)
+            wire = Wire(self._address, context, self._login.server_name, self._login.timeout)
             with self._lock:
                 if self.ended is not None:
                     return
                 self._wire = wire
-                self._common_headers = [(":authority", "localhost" if self._address.startswith("unix:") else self._address),
+                self._common_headers = [(":authority", self._login.server_name or ("localhost" if self._address.startswith("unix:") else self._address)),
                                         (":scheme", "https" if context else "http"), ("content-type", "application/grpc"),
-                                        ("te", "trailers"), ("user-agent", "tholos-python"), *authorization]
+                                        ("te", "trailers"), ("user-agent", "tholos-python"), *authorization,
+                                        # By this, a session takes over the login of an earlier one.
+                                        ("tholos-login-key", os.urandom(16).hex())]
                 wire.write(PREFACE)
-            self._read_frames(wire)
+            inside(self._read_frames, wire)
         except (OSError, ValueError, struct.error, hpack.HPACKError) as error:
             why = str(error) or type(error).__name__
         except Exception as error:
@@ -202,16 +241,16 @@ class Connection:
                     wire.close()
 
     def _read_frames(self, wire: Wire) -> None:
-        data, pinged = bytearray(), False
+        data, pinged = self._input, False
         while self.takes_streams or self._streams:
             try:
                 data += wire.read()
                 pinged = False
             except TimeoutError:
-                if pinged or not self._has_settings:
+                if pinged:
                     raise TimeoutError("the node is silent") from None
                 with self._lock:
-                    if pinged := bool(self._streams):
+                    if pinged := self.has_settings:  # Until then, whoever waits for the connection decides.
                         wire.write(frame(PING, 0, 0, bytes(8)))
                 continue
             with self._lock:
@@ -240,9 +279,9 @@ class Connection:
         while self._queued and len(self._streams) < self._streams_max and self.takes_streams:
             stream = self._queued.pop(0)
             stream.id, stream.send_window, self._next_id = self._next_id, self._initial_window, self._next_id + 2
-            self._streams[stream.id] = stream
+            self._streams[stream.id], self._changed[stream] = stream, None
             block = encode_headers([(":method", "POST"), (":path", f"/tholos.v1.Tholos/{stream.method}"), *self._common_headers,
-                                    *self._login.cluster_header()])
+                                    *self._login.cluster_header(), *stream.metadata])
             for at in range(0, len(block), size := self._frame_bytes_max):
                 flags = END_HEADERS if at + size >= len(block) else 0
                 self._output.append(frame(CONTINUATION if at else HEADERS, flags, stream.id, block[at:at + size]))
@@ -289,6 +328,7 @@ class Connection:
     def _drain(self, last_id: int = STREAM_ID_MAX) -> None:
         self.takes_streams = False
         for stream in [*self._queued, *(each for each in self._streams.values() if each.id > last_id)]:
+            stream.was_refused = True
             self._finish(stream, self._error("UNAVAILABLE", "the connection is closing"))
 
     def _take_frames(self, data: bytearray) -> int:
@@ -297,7 +337,7 @@ class Connection:
         while len(data) - at >= FRAME_HEAD.size:
             word, flags, stream_id = FRAME_HEAD.unpack_from(data, at)
             kind, start = word & 0xFF, at + FRAME_HEAD.size
-            if word >> 8 > FRAME_BYTES_MAX or not (self._has_settings or kind == SETTINGS):
+            if word >> 8 > FRAME_BYTES_MAX or not (self.has_settings or kind == SETTINGS):
                 raise ValueError("the response is not gRPC")
             if len(data) < start + (word >> 8):
                 break
@@ -323,17 +363,19 @@ class Connection:
         elif kind == PING and not flags & ACK:
             self._output.append(frame(PING, ACK, 0, payload))
         elif kind == RST_STREAM and stream is not None:
-            self._finish(stream, self._error("UNAVAILABLE", f"the call was reset, with the HTTP/2 error {int.from_bytes(payload[:4])}"))
+            stream.was_refused = (error := int.from_bytes(payload[:4])) == REFUSED_STREAM
+            self._finish(stream, self._error(CODES_OF_RESETS.get(error, "INTERNAL"), f"the call was reset, with the HTTP/2 error {error}"))
         elif kind == GOAWAY:
+            self.got_goaway = True
             self._drain(int.from_bytes(payload[:4]) & STREAM_ID_MAX)
 
     def _take_settings(self, settings: dict[int, int]) -> None:
-        self._streams_max = settings.get(MAX_CONCURRENT_STREAMS, self._streams_max if self._has_settings else STREAM_ID_MAX)
+        self._streams_max = settings.get(MAX_CONCURRENT_STREAMS, self._streams_max if self.has_settings else STREAM_ID_MAX)
         self._frame_bytes_max = max(settings.get(MAX_FRAME_SIZE, self._frame_bytes_max), 16384)
         window = settings.get(INITIAL_WINDOW_SIZE, self._initial_window)
         for stream in self._streams.values():
             stream.send_window += window - self._initial_window
-        self._initial_window, self._has_settings = window, True
+        self._initial_window, self.has_settings = window, True
         self._output.append(frame(SETTINGS, ACK, 0))
         self._resume_sending()
         self._begin_queued()
@@ -360,7 +402,7 @@ class Connection:
             self._changed[stream] = None
             del partial[:end]
         if flags & END_STREAM:
-            return self._reset(stream, self._error("UNAVAILABLE", "the call has ended without a status"))
+            return self._reset(stream, self._error("INTERNAL", "the call has ended without a status"))
         self._renew_window(stream)
 
     def _take_header_part(self, stream: Stream | None, kind: int, flags: int, payload: bytes) -> None:
@@ -377,13 +419,18 @@ class Connection:
 
     def _take_headers(self, stream: Stream, headers: dict[str, str], last: bool) -> None:
         http_status = headers.get(":status", "200")
-        if http_status == "200" and not last:
+        if http_status.startswith("1"):
+            return
+        if http_status == "200" and not last and headers.get("content-type", "").startswith("application/grpc"):
             stream.headers, self._changed[stream] = headers, None
             return
-        code = CODE_NAMES.get(int(headers["grpc-status"]), "UNKNOWN") if "grpc-status" in headers else CODES_OF_HTTP.get(http_status, "UNAVAILABLE")
+        status = headers.get("grpc-status", "")
+        code = CODE_NAMES.get(int(status), "UNKNOWN") if status.isdecimal() else CODES_OF_HTTP.get(http_status, "UNKNOWN")
         if code == "UNAUTHENTICATED":
             self._drain()  # The next connection asks for the password again.
         end = self._error(code, urllib.parse.unquote(headers.get("grpc-message", f"the call has ended, with the HTTP status {http_status}")))
+        if code == "OK" and stream.partial:
+            end = self._error("INTERNAL", "the call has ended in the middle of a message")
         if last and stream.closes and not stream.unsent:
             self._finish(stream, end)
         else:
@@ -395,21 +442,33 @@ class Channel:
 
     def __init__(self, address: str, login: Login) -> None:
         self._address, self._login = address, login
-        self._lock = threading.Lock()
+        self._lock = new_lock()
         self._connections: list[Connection] = []
-        self._closed = False
+        self._closed, self._replace_after, self.timeout = False, 0.0, login.timeout
 
-    def stream(self, method: str, on_change: Callable[[], None], window: int = STREAM_WINDOW) -> Stream:
+    def stream(self, method: str, on_change: Callable[[], None], window: int = STREAM_WINDOW,
+               metadata: Sequence[tuple[str, str]] = ()) -> Stream:
         """`on_change` is first called during or after Stream.connection.open, which the caller does."""
         with self._lock:
-            if not self._connections or not (self._connections[-1].takes_streams or self._closed):
+            last = connection = self._connections[-1] if self._connections else None
+            if connection is None or not (self._closed or (connection.takes_streams and time.monotonic() < connection.replace_at)):
                 connection = Connection(self._address, self._login)
                 self._connections = [*(each for each in self._connections if each.ended is None), connection]
                 if self._closed:
                     connection.close(self._closed_error())
                 else:
                     connection.start()
-            return Stream(self._connections[-1], method, on_change, window)
+        if last is not None and last is not connection:
+            last.retire()
+        return Stream(connection, method, on_change, window, metadata)
+
+    def distrust(self, connection: Connection) -> None:
+        """Behind a load balancer, the next connection may lead to another node. Replacements in quick succession back off."""
+        with self._lock:
+            if connection.replace_at == math.inf:
+                is_proven = time.monotonic() > connection.made_at + PROVEN_AGE_SECONDS
+                self._replace_after = min(max(0 if is_proven else 2 * self._replace_after, FIRST_AGE_SECONDS), LONGEST_AGE_SECONDS)
+                connection.replace_at = connection.made_at + self._replace_after
 
     def call(self, method: str, request: bytes, on_change: Callable[[], None]) -> Stream:
         """Starts a call that has one request."""

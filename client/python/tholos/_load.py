@@ -1,10 +1,10 @@
 """The bounds on what a client asks of the cluster: requests at once, and retries."""
 
 import collections
-import threading
 import time
 
 from ._errors import Error
+from ._locks import new_lock
 from ._waiting import Waiter, Waiting
 
 RETRIES_MAX, RETRIES_PER_SECOND, RETRIES_PER_REQUEST = 100.0, 10.0, 0.1
@@ -20,7 +20,7 @@ class Turns:
         self.count = count
         self._running: dict[int, float] = {}  # the monotonic time at which each ticket's turn ends
         self._waiting: collections.OrderedDict[int, tuple[Waiter, float]] = collections.OrderedDict()
-        self._lock = threading.Lock()
+        self._lock = new_lock()
         self._succeeded_at = self._swept_at = 0.0
 
     def try_enter(self, ticket: int, timeout: float) -> bool:

@@ -15,8 +15,12 @@ class Login:
     def __init__(self, settings: Settings) -> None:
         paths = settings.get("ca"), settings.get("certificate"), settings.get("key")
         self._ca, self._certificate, self._key = files = [Path(path).absolute() if path else None for path in paths]
-        if (self._certificate or self._key) and not all(files):
+        self._tls, self.server_name = settings.get("tls", self._ca is not None), settings.get("server_name", "")
+        self.timeout = settings.get("timeout", 10)
+        if (self._certificate or self._key) and not (self._tls and self._certificate and self._key):
             raise ValueError("a client certificate needs ca, certificate and key")
+        if (self._ca or self.server_name) and not self._tls:
+            raise ValueError("ca and server_name are for TLS, which is off")
         for path in filter(None, files):
             path.read_bytes()  # Unlike that of ssl, this error names the file.
         self._user, self._password = settings.get("user", ""), settings.get("password", "")
@@ -53,11 +57,14 @@ class Login:
         return [("tholos-cluster-bin", base64.b64encode(self.cluster).decode().rstrip("="))] if self.cluster else []
 
     def _read_files(self) -> ssl.SSLContext | None:
-        if self._ca is None:
+        if not self._tls:
             return None
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.set_alpn_protocols(["h2"])
-        context.load_verify_locations(self._ca)
+        if self._ca:
+            context.load_verify_locations(self._ca)
+        else:
+            context.load_default_certs()
         if self._certificate:
             context.load_cert_chain(self._certificate, self._key, password="")  # An encrypted key must not prompt.
         return context

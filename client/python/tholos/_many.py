@@ -70,7 +70,7 @@ class Many:
 
     def run_together(self, together: Together) -> int:
         """For a blocking client. `together` is the waiting that the constructor got."""
-        together.run([self.work(rows_max=1)])
+        together.run(self.work(rows_max=1) for _ in range(1))
         together.run(self.work() for _ in range(self.workers))
         return self.result()
 

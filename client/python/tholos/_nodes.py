@@ -1,7 +1,10 @@
 """Discovery of nodes, failure detection and routing."""
 
 import bisect
+import contextlib
 import os
+import queue
+import random
 import threading
 import time
 from collections.abc import Sequence
@@ -11,27 +14,33 @@ from google.protobuf.message import DecodeError
 
 from ._channel import Channel, Stream
 from ._errors import LOG, TRANSIENT, Error
+from ._lease import Peer
+from ._locks import holds_a_lock, inside, new_lock
 from ._login import Login
 from ._session import Session
 from ._token import token_of
+from ._watches import Watches
 from .v1 import tholos_pb2 as api
 
-TICK_SECONDS, SILENCE_SECONDS, PROBE_SECONDS, REFRESH_SECONDS, RELOGIN_SECONDS = 0.25, 1.0, 2.0, 3.0, 1.0
+TICK_SECONDS, REFRESH_SECONDS, CLOSE_SECONDS = 0.25, 3.0, 5.0
 TURN_SECONDS = 0.02  # Requests prefer one node for this long, so that concurrent ones share messages.
 
 
 def with_port(host: str) -> str:
+    host = host.removeprefix("dns:///")
     if host.count(":") > 1 and not host.startswith(("[", "unix:")):
         host = f"[{host}]"
     return f"{host}:9043" if ":" not in host or host.endswith("]") else host
 
 
-class Node:
+class Node(Peer):
     def __init__(self, address: str, reachable: bool = True, datacenter: str = "") -> None:
-        self.address, self.datacenter = address, datacenter
-        self.reachable = reachable
+        super().__init__(address, reachable)
+        self.datacenter = datacenter
         self.failed_probes = 0  # in a row
+        self.jitter = random.SystemRandom().uniform(0.8, 1.2)
         self.session: Session | None = None
+        self.watches: Watches | None = None
         # Probes have their own connection, so that they do not wait behind large messages.
         self.control: Channel | None = None
         self.probe: Stream | None = None
@@ -49,7 +58,7 @@ class View(NamedTuple):
 
 
 class Nodes:
-    """Thread-safe. A thread probes nodes that are silent or unreachable, and one of the others for the topology.
+    """Thread-safe. A thread probes nodes that are unreachable, and one of the others for the topology. It also tells the streams the time.
 
     If the first contact point to respond is not its node's own address, as behind a forwarded port, the nodes' addresses may lead
     nowhere. Each is then used only after it has answered a probe.
@@ -68,7 +77,8 @@ class Nodes:
         self._searching = False  # No node has responded since the source failed, so all addresses may be outdated.
         self._indirect = False
         self._turn, self._turn_ends = 0, 0.0  # They need no lock, because a race only skips a turn.
-        self._lock, self._wake = threading.Lock(), threading.Event()
+        self._lock, self._ticked_at = new_lock(), time.monotonic()
+        self._wake: queue.SimpleQueue[None] = queue.SimpleQueue()  # Unlike an Event, it may be used by a signal handler.
         self._thread: threading.Thread | None = None
         self._process = os.getpid()
         self._clock_offset = 0  # the cluster's time minus this host's, in microseconds
@@ -85,7 +95,7 @@ class Nodes:
             raise
 
     def start(self) -> None:
-        thread = threading.Thread(target=self._supervise, name="tholos-nodes", daemon=True)
+        thread = threading.Thread(target=inside, args=(Nodes._supervise, self), name="tholos-nodes", daemon=True)
         thread.start()
         self._thread = thread
 
@@ -108,11 +118,11 @@ class Nodes:
         return child
 
     def close(self) -> None:
-        with self._lock:
-            self.closed = True
-        self._wake.set()
-        if self._thread is not None:
-            self._thread.join()
+        """A signal handler may have interrupted its thread with a lock that the closing needs. That then ends a moment later."""
+        self.closed = True
+        self._wake.put(None)
+        if self._thread is not None and self._thread is not threading.current_thread() and not holds_a_lock():
+            self._thread.join(CLOSE_SECONDS)
 
     def pick(self, keyspace: str, key: list[bytes], tried: list[Node], local_only: bool, token: int | None = None, lane: int = 0) -> Node | None:
         """Prefers a local replica of the key, or else of the token. Lanes prefer different ones. Returns None if all reachable nodes were tried."""
@@ -137,19 +147,22 @@ class Nodes:
         return self._view.rings.get(keyspace, ([], []))[0]
 
     def session(self, node: Node) -> Session:
-        if (session := node.session) and not session.ended and not session.refused and not self.closed:
+        if (session := node.session) and not self.closed:
             return session
         with self._lock:
-            if self.closed:
-                raise Error("FAILED_PRECONDITION", "the client is closed")
-            # A session keeps its password. Until it is replaced, requests get the node's refusal without a new connection each.
-            if node.session and node.session.refused and time.monotonic() > node.session.began_at + RELOGIN_SECONDS:
-                node.session.retire()
-                node.session = None
-            if node.session is None or (node.session.ended and node.reachable):
-                self._all.setdefault(node.address, node)
-                node.session = Session(node.address, Channel(node.address, self._login), lambda: setattr(node, "reachable", False))
+            node.session = node.session or Session(node, self._new_channel(node))
             return node.session
+
+    def watches(self, node: Node) -> Watches:
+        with self._lock:
+            node.watches = node.watches or Watches(node, self._new_channel(node))
+            return node.watches
+
+    def _new_channel(self, node: Node) -> Channel:
+        """A request may have chosen a node that has been forgotten since."""
+        if self.closed or self._all.setdefault(node.address, node) is not node:
+            raise Error("FAILED_PRECONDITION", "the client is closed") if self.closed else Error("UNAVAILABLE", f"{node.address} has left")
+        return Channel(node.address, self._login)
 
     def unavailable(self) -> Error:
         reasons = [node.error.message for node in list(self._all.values()) if node.error]
@@ -157,7 +170,7 @@ class Nodes:
 
     def _connect(self, deadline: float) -> None:
         for node in self._contacts:
-            node.reachable = False
+            node.reachable, node.patience = False, self._login.timeout
         while self.cluster_name is None:
             for node in self._contacts:
                 if node.error and node.error.code not in TRANSIENT:
@@ -178,27 +191,29 @@ class Nodes:
         if not self._source.reachable:
             self._source, self._searching = self.pick("", [], [], False) or self._source, True
         listed = {self._source, *self._contacts, *view.local, *view.others, *view.remote}
+        passed, self._ticked_at = min(now - self._ticked_at, 2 * TICK_SECONDS), now  # Time in which this process has not run does not count.
         for node in list(self._all.values()):
-            session = node.session if node.session and node.session.expects and not node.session.ended else None
-            silent = session and now > session.heard_at + SILENCE_SECONDS
-            urgent = silent or not node.reachable or (self._searching and node in self._contacts)
-            if (watching := node.session) and watching.watches:
-                watching.prune_watches()
-            followed = node is self._source or (node.session and node.session.watches)
-            if node not in listed and not (session and session.waiting):
+            for streams in node.session, node.watches:
+                if streams:
+                    streams.let_pass(passed)
+            urgent = not node.reachable or (self._searching and node in self._contacts)
+            followed = node is self._source or (node.watches and node.watches.streams)
+            if node not in listed and not (node.session and node.session.waiting):
                 self._forget([node])
-            elif node.probe is None and (urgent or followed) and now > node.probed_at + self._probe_interval(node, bool(urgent)):
+            elif node.probe is None and (urgent or followed) and now > node.probed_at + self._probe_interval(node, urgent):
                 node.control, node.probed_at = node.control or Channel(node.address, self._login), now
                 node.probed_micros = time.time_ns() // 1000
                 request = api.TopologyRequest(known_version=node.version)
-                node.probe = node.control.call("GetTopology", request.SerializeToString(), self._wake.set)
+                node.probe = node.control.call("GetTopology", request.SerializeToString(), lambda: self._wake.put(None))
             elif node.probe is None and node.control and now > node.probed_at + 2 * REFRESH_SECONDS:
                 node.control.close()
                 node.control = None
-        self._wake.wait(TICK_SECONDS)
-        self._wake.clear()
+        with contextlib.suppress(queue.Empty):
+            self._wake.get(timeout=TICK_SECONDS)
+            while True:
+                self._wake.get_nowait()
         for node in list(self._all.values()) if self._process == os.getpid() else ():
-            if node.probe is not None and (node.probe.end or time.monotonic() > max(node.probed_at, node.probe.connection.began_at) + PROBE_SECONDS):
+            if node.probe is not None and (node.probe.end or time.monotonic() > max(node.probed_at, node.probe.connection.began_at) + node.patience):
                 self._take_probe(node, node.probe)
 
     def _probe_interval(self, node: Node, urgent: bool) -> float:
@@ -206,11 +221,13 @@ class Nodes:
             return REFRESH_SECONDS
         # Nothing depends on an address that a working contact point stands in for.
         is_spare = self._indirect and not self._searching and node not in self._contacts
-        return min(0.4 * (1 + node.failed_probes), 30) if is_spare else 0.4
+        return min(0.2 * 1.6 ** min(node.failed_probes, 12), 30 if is_spare else 2) * node.jitter
 
     def _take_probe(self, node: Node, probe: Stream) -> None:
         node.probe, before = None, node.error
         end = probe.end or Error("DEADLINE_EXCEEDED", f"{node.address}: no response in time")
+        if probe.connection.made_at >= node.probed_at:
+            node.note_connecting(time.monotonic() - node.probed_at, self._login.timeout)
         # After other errors, such as a changed password, requests should get the node's own answer.
         node.error, reachable = end, end.code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED")
         if end.code == "OK":
@@ -225,12 +242,12 @@ class Nodes:
             except (DecodeError, Error) as error:
                 node.error = error if isinstance(error, Error) else Error("UNAVAILABLE", f"{node.address}: the topology is malformed")
                 reachable = False
-        node.reachable, node.failed_probes = reachable, node.failed_probes + 1 if node.error else 0
+        # Behind a load balancer, the probe may have reached another node than the session.
+        node.reachable = reachable or bool(node.reachable and node.session and node.session.is_heard)
+        node.failed_probes = node.failed_probes + 1 if node.error else 0
         if node.error and node.control:
             node.control.close()  # A new channel resolves the name again.
             node.control = None
-            if not node.reachable and node.session and node.session.heard_at < node.probed_at:
-                node.session.end(node.error)
         if bool(before) != bool(node.error):
             LOG.info("%s", node.error or f"{node.address} responds again")
 
@@ -256,6 +273,8 @@ class Nodes:
         nodes = [self._all.setdefault(each.address, Node(each.address, not self._indirect)) for each in topology.nodes]
         for node, each in zip(nodes, topology.nodes, strict=True):
             node.datacenter = each.datacenter
+            if self.cluster_name is None:
+                node.patience = source.patience
         local = {i: nodes[i] for i, each in enumerate(topology.nodes) if each.up and each.datacenter == self.datacenter}
         rest = [node for node in dict.fromkeys(nodes + self._contacts) if node not in local.values()]
         rings = [(list(placement.last_tokens)[:-1], [[local[i] for i in each.nodes if i in local] for each in placement.replicas])
@@ -268,9 +287,10 @@ class Nodes:
 
     def _forget(self, nodes: list[Node]) -> None:
         for node in nodes:
-            del self._all[node.address]
-            if node.session:
-                node.session.end(Error("UNAVAILABLE", f"{node.address}: the client has closed the connection"))
-            if node.control:
-                node.control.close()
-            node.control = node.probe = None
+            with self._lock:
+                del self._all[node.address]
+                parts = node.session, node.watches, node.control
+                node.session = node.watches = node.control = node.probe = None
+            for part in parts:
+                if part:
+                    part.close()

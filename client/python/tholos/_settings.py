@@ -16,6 +16,8 @@ class Settings(TypedDict, total=False):
     user: str
     password: str | Callable[[], str]  # A function is called for each new connection, on a thread of the client.
     ca: str | Path  # The PEM file of the nodes' certificate authority turns TLS on.
+    tls: bool  # Without `ca`, the system's authorities are trusted.
+    server_name: str  # that each certificate must have, in place of the host
     certificate: str | Path
     key: str | Path
     requests_max: int  # that run at once: 1,024. The others wait for their turn.

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from ._ids import RequestIds
 from ._load import RetryBudget, Turns
+from ._locks import new_lock
 from ._login import Login
 from ._nodes import Nodes
 from ._prepared import Prepared
@@ -25,7 +26,7 @@ class Process:
         self.turns, self.budget = Turns(settings.get("requests_max", 1024)), RetryBudget()
         self.request_ids = RequestIds()
         self.preparing: dict[tuple[str, str, str], list[Waiter]] = {}  # by keyspace, text and address
-        self.lock = threading.Lock()
+        self.lock = new_lock()
         self.children: dict[int, Process] = {}
         # With gevent the client's threads are greenlets, which run only while their own native thread waits.
         monkey = sys.modules.get("gevent.monkey")

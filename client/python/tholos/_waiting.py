@@ -1,6 +1,7 @@
 """The ways of waiting. Requests are coroutines, which never suspend with Blocking."""
 
 import asyncio
+import collections
 import contextlib
 import queue
 import threading
@@ -8,6 +9,7 @@ import time
 from collections.abc import Callable, Coroutine, Generator, Iterable
 from typing import Any, Protocol, cast
 
+from ._locks import inside
 from ._session import Session
 
 
@@ -62,9 +64,12 @@ class Blocking:
 
 def run_blocking[T](coroutine: Coroutine[Any, Any, T]) -> T:
     try:
-        coroutine.send(None)
+        inside(coroutine.send, None)
     except StopIteration as end:
         return cast(T, end.value)
+    except BaseException:
+        coroutine.close()  # It may not have begun.
+        raise
     raise AssertionError("a blocking request has suspended")
 
 
@@ -88,15 +93,18 @@ class Together:
 
     def run(self, coroutines: Iterable[Coroutine[Any, Any, None]]) -> None:
         try:
-            for coroutine in coroutines:
-                self._resume(coroutine, None)
-            while self._waiting:
-                for waiter, outcome in self._next_outcomes():
-                    if waiter in self._waiting:
-                        self._resume(self._waiting.pop(waiter), outcome)
+            inside(self._run, coroutines)
         finally:
             for coroutine in self._waiting.values():
                 coroutine.close()
+
+    def _run(self, coroutines: Iterable[Coroutine[Any, Any, None]]) -> None:
+        for coroutine in coroutines:
+            self._resume(coroutine, None)
+        while self._waiting:
+            for waiter, outcome in self._next_outcomes():
+                if waiter in self._waiting:
+                    self._resume(self._waiting.pop(waiter), outcome)
 
     def _resume(self, coroutine: Coroutine[Any, Any, None], outcome: Any) -> None:
         with contextlib.suppress(StopIteration):
@@ -144,8 +152,8 @@ class Mailbox:
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self.loop = loop
-        self._lock = threading.Lock()
-        self._posted: list[tuple[asyncio.Future[Any], Any]] = []
+        self._posted: collections.deque[tuple[asyncio.Future[Any], Any]] = collections.deque()
+        self._will_deliver = False
         self._unflushed: set[Session] = set()
 
     def flush(self, session: Session) -> None:
@@ -154,10 +162,10 @@ class Mailbox:
         self._unflushed.add(session)
 
     def post[T](self, future: asyncio.Future[T], outcome: T) -> None:
-        with self._lock:
-            self._posted.append((future, outcome))
-            first = len(self._posted) == 1
-        if first:
+        """It takes no lock, so a signal handler may call it."""
+        self._posted.append((future, outcome))
+        if not self._will_deliver:
+            self._will_deliver = True
             with contextlib.suppress(RuntimeError):  # The loop is closed, so nobody waits.
                 self.loop.call_soon_threadsafe(self._deliver)
 
@@ -166,9 +174,9 @@ class Mailbox:
             self._unflushed.pop().flush()
 
     def _deliver(self) -> None:
-        with self._lock:
-            posted, self._posted = self._posted, []
-        for future, outcome in posted:
+        self._will_deliver = False
+        for _ in range(len(self._posted)):
+            future, outcome = self._posted.popleft()
             if not future.done():
                 future.set_result(outcome)
 

@@ -6,13 +6,13 @@ import time
 from typing import Any, NamedTuple, Self, TypedDict
 
 from ._calls import Call, Values, level_of
-from ._channel import Stream
 from ._errors import TRANSIENT, Error
 from ._nodes import Node
 from ._settings import Consistency
 from ._shared import Shared
 from ._values import Columns, Row
 from ._waiting import Blocking, OnLoop, Waiter, Waiting, run_blocking
+from ._watches import HEARTBEAT_SECONDS, Subscription
 from .v1 import tholos_pb2 as api
 
 
@@ -68,10 +68,10 @@ class Watch:
         self._shared, self._binding = shared, Call(shared, Blocking(), select, values, {})
         self._request = api.WatchRequest(query=select, keyspace=shared.keyspace, consistency=level_of(level), cursor=options.get("cursor"),
                                          snapshot=options.get("snapshot", False), row_bytes_max=options.get("row_bytes_max"),
-                                         row_format=api.ROW_FORMAT_RAW, heartbeat_seconds=30)
+                                         row_format=api.ROW_FORMAT_RAW, heartbeat_seconds=HEARTBEAT_SECONDS)
         self._outage_max = options.get("outage_max", 300)
         self._closed, self._bell = False, Bell()
-        self._stream: Stream | None = None
+        self._stream: Subscription | None = None
         self._process = os.getpid()  # of the stream
         self._tried: list[Node] = []
         self._columns, self._partition_key_size = Columns([]), 0
@@ -95,7 +95,7 @@ class Watch:
 
     def __del__(self) -> None:
         if stream := getattr(self, "_stream", None):
-            stream.dropped = True
+            stream.cancel()
 
     def __enter__(self) -> Self:
         return self
@@ -156,24 +156,23 @@ class Watch:
         stream = self._stream = self._stream or await self._open(waiting)
         self._bell.waiter = waiter = waiting.waiter()
         end = stream.end  # Once it is set, all messages have arrived.
-        if (message := stream.take()) is not None:
+        if (response := stream.take()) is not None:
             self._bell.waiter = None
-            response: api.WatchResponse = api.WatchResponse.FromString(message)
             return response
         if end is not None:
-            raise end if end.code != "OK" else Error("UNAVAILABLE", "the node has ended the watch")
+            raise end
         if not self._closed:
             await waiter.get(None)
         return None
 
-    async def _open(self, waiting: Waiting) -> Stream:
+    async def _open(self, waiting: Waiting) -> Subscription:
         self._request.raw_values = await self._binding.bound_values(waiting)
         nodes = self._shared.nodes
         node = nodes.pick("", [], self._tried, self._local)
         self._tried = [*self._tried, node] if node else []
         if node is None:
             raise nodes.unavailable()
-        return nodes.session(node).watch(self._request, self._bell.ring)
+        return nodes.watches(node).subscribe(self._request, self._bell.ring)
 
     def _decode(self, response: api.WatchResponse) -> Changes:
         if response.columns:

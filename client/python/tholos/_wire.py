@@ -13,7 +13,10 @@ import threading
 import urllib.parse
 import weakref
 
-PATIENCE_SECONDS = 10.0  # of connecting, of a read, and of a write that makes no progress
+from ._locks import new_lock
+
+PATIENCE_SECONDS = 10.0  # of a read, and of a write that makes no progress
+CONNECT_SECONDS_MAX = 600.0
 OPEN_WIRES: weakref.WeakSet[Wire] = weakref.WeakSet()
 
 
@@ -22,16 +25,19 @@ def host_and_port(address: str) -> tuple[str, str]:
     return host.strip("[]"), port
 
 
-def connect_to_host(host: str, port: str | int) -> socket.socket:
+def connect_to_host(host: str, port: str | int, seconds: float) -> socket.socket:
     """Tries the addresses of a name in random order, so that a dead one does not hold up every attempt."""
     found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
     failure = OSError(f"{host} has no address")
-    for family, kind, protocol, _, target in random.SystemRandom().sample(found, len(found)):
+    shuffled = random.SystemRandom().sample(found, len(found))
+    for entry in shuffled:
+        family, kind, protocol, _, target = entry
         try:
             with contextlib.ExitStack() as unless_connected:
                 connection = unless_connected.enter_context(socket.socket(family, kind, protocol))
-                connection.settimeout(PATIENCE_SECONDS if len(found) == 1 else 1.5)
+                connection.settimeout(seconds if entry is shuffled[-1] else 1.5)
                 connection.connect(target)
+                connection.settimeout(seconds)
                 connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 unless_connected.pop_all()
                 return connection
@@ -61,31 +67,30 @@ def tunnel(connection: socket.socket, proxy: urllib.parse.SplitResult, address: 
         raise ConnectionError(f"the proxy has responded with {response[:40]!r}")
 
 
-def connect_to(address: str) -> socket.socket:
+def connect_to(address: str, seconds: float) -> socket.socket:
     with contextlib.ExitStack() as unless_connected:
         if address.startswith("unix:"):
             connection = unless_connected.enter_context(socket.socket(socket.AF_UNIX))
-            connection.settimeout(PATIENCE_SECONDS)
+            connection.settimeout(seconds)
             connection.connect(address.removeprefix("unix:").removeprefix("//"))
         elif proxy := proxy_for(host_and_port(address)[0]):
-            connection = unless_connected.enter_context(connect_to_host(proxy.hostname or "", proxy.port or 443))
+            connection = unless_connected.enter_context(connect_to_host(proxy.hostname or "", proxy.port or 443, seconds))
             tunnel(connection, proxy, address)
         else:
-            connection = connect_to_host(*host_and_port(address))
+            connection = connect_to_host(*host_and_port(address), seconds)
         unless_connected.pop_all()
-    connection.settimeout(PATIENCE_SECONDS)
     return connection
 
 
 class Wire:
     """The constructor blocks until it is connected. Its thread then calls `read`, and at last `close`. Any thread may call the others."""
 
-    def __init__(self, address: str, context: ssl.SSLContext | None) -> None:
+    def __init__(self, address: str, context: ssl.SSLContext | None, server_name: str, seconds: float) -> None:
         process = os.getpid()
-        self._socket = connect_to(address)
+        self._socket = connect_to(address, min(max(seconds, PATIENCE_SECONDS), CONNECT_SECONDS_MAX))
         self._writer = self._socket.dup()
         self._writer.setblocking(False)
-        self._lock = threading.Lock()
+        self._lock = new_lock()
         self._backlog: list[bytes] | None = None  # It is a list while a thread sends what did not fit into the socket.
         self._tls: ssl.SSLObject | None = None
         OPEN_WIRES.add(self)
@@ -93,7 +98,8 @@ class Wire:
             if process != os.getpid():
                 raise ConnectionError("the process has forked")
             if context is not None:
-                self._start_tls(context, "localhost" if address.startswith("unix:") else host_and_port(address)[0])
+                self._start_tls(context, server_name or ("localhost" if address.startswith("unix:") else host_and_port(address)[0]))
+            self._socket.settimeout(PATIENCE_SECONDS)
         except BaseException:
             self.close()
             raise

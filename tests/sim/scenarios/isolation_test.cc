@@ -25,9 +25,12 @@ class RewrittenPartition : public CqlStory {
         [this](const rpc::SimNetwork::Sent&) { return absl::Microseconds(random_.Below(2000)); });
   }
 
-  // How many of the answers have several versions.
-  int TornReads(const std::string& selection, const std::string& order = "") {
+  // How many of the answers have several versions. `merges`: the statement also names empty partitions.
+  int TornReads(const std::string& selection, const std::string& order = "", bool merges = false) {
     const auto select = [&](int p) {
+      if (merges)
+        return base::StrCat("SELECT ", selection, " FROM t.rows WHERE p IN (", p,
+                            ", 2, 3, 4, 5, 6, 7, 8)", order);
       return base::StrCat("SELECT ", selection, " FROM t.rows WHERE p = ", p, order);
     };
     int torn = 0;
@@ -73,6 +76,8 @@ TEST(Isolation, APageOfOnePartitionIsOneRead) {
     EXPECT_EQ(story.TornReads("v, v, pad"), 0) << seed;
     EXPECT_EQ(story.TornReads("v, v, pad", " ORDER BY c DESC"), 0) << seed;
     EXPECT_EQ(story.TornReads("min(v), max(v), max(pad)"), 0) << seed;
+    EXPECT_EQ(story.TornReads("v, v, pad", " ORDER BY c DESC LIMIT 20", /*merges=*/true), 0)
+        << seed;
   }
   RewrittenPartition seeded(3, {"page_of_several_reads"}, 20, 2000);
   EXPECT_GT(seeded.TornReads("v, v, pad"), 0);

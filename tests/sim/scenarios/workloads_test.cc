@@ -106,6 +106,41 @@ TEST(Workloads, AReadIsCancelledThroughAnyNode) {
   EXPECT_FALSE(CancelledScanEndsSoon("cancelled_read_goes_on"));
 }
 
+TEST(Workloads, AScanIsCancelledBetweenItsPages) {
+  SharedCluster story(3);
+  story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    return absl::Milliseconds(sent.verb == rpc::kStatementsVerb ? 0 : 100);
+  });
+  // Reads a page through node n, and returns the id under which it is listed meanwhile.
+  const auto read_page = [&story](int n, std::string* state) {
+    cql::QueryOptions options = AtLevel(coordinator::ConsistencyLevel::kAll);
+    options.who = cql::auth::Identity::Role("reports");
+    options.page_size = 10;
+    options.paging_state = *state;
+    story.cluster().Query(n, "SELECT c FROM t.events WHERE p = 0", std::move(options),
+                          absl::Seconds(100), [&](const auto& result) {
+                            story.scan = result.status();
+                            if (result.ok())
+                              *state = std::get<cql::RowsResult>(result->result).paging_state;
+                          });
+    story.simulation().RunFor(absl::Milliseconds(20));
+    const Rows running = story.Running(0);
+    story.simulation().RunFor(absl::Seconds(2));
+    return running.rows.empty() ? "" : TextAt(running, 0, 0);
+  };
+  std::string state;
+  std::string of_twin;
+  const std::string id = read_page(0, &state);
+  EXPECT_EQ(read_page(1, &state), id);
+  const std::string twin = read_page(1, &of_twin);
+  EXPECT_NE(twin, id);
+  EXPECT_THAT(story.Numbers(0, "CANCEL STATEMENT '" + id + "'"), testing::ElementsAre(1));
+  EXPECT_EQ(read_page(2, &state), "");
+  EXPECT_THAT(story.scan.value_or(absl::OkStatus()).message(), testing::HasSubstr("cancelled"));
+  EXPECT_EQ(read_page(2, &of_twin), twin);
+  EXPECT_EQ(story.scan, absl::OkStatus());
+}
+
 TEST(Workloads, AClientThatLeavesEndsItsReadAndNotItsWrite) {
   struct Gone final : cql::ResultReceiver {
     absl::Status Reserve(size_t /*bytes*/) override { return absl::OkStatus(); }

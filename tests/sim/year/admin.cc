@@ -11,6 +11,7 @@
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/ring_calls.h"
 #include "node/grpc/runtime_settings.h"
+#include "node/health/health.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::sim::year {
@@ -130,6 +131,22 @@ Task<absl::Status> Admin::CanStop(int n, std::string keyspace) {
   bool can_stop = check.unavailable().empty();
   for (const auto& loss : check.losses()) can_stop &= loss.keyspace() != keyspace;
   co_return can_stop ? absl::OkStatus() : absl::UnavailableError(check.ShortDebugString());
+}
+
+Task<absl::Status> Admin::ReserveStop(int n, uint32_t seconds) {
+  v1::ReserveStopRequest request;
+  v1::StopCheck check;
+  request.set_seconds(seconds);
+  request.set_allow_outage(true);
+  THOLOS_CO_RETURN_IF_ERROR(co_await world_.Call(
+      n, [&](node::Node& node) { return node::RunReserveStop(node.health(), request, check); }));
+  if (!check.granted()) co_return absl::UnavailableError(check.ShortDebugString());
+  world_.NoteCommand("ReserveStop");
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Admin::ReleaseStop(int n) {
+  return Run(n, "ReleaseStop", [](node::Node& node) { return node.health().leases.Release(); });
 }
 
 Task<absl::Status> Admin::HoldUpgrade(int n) {

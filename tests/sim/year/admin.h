@@ -31,6 +31,9 @@ class Admin {
 
   // OK if all other nodes count, and the keyspace would keep its QUORUM.
   Task<absl::Status> CanStop(int n, std::string keyspace);
+  // OK if the node has got the lease for its own stop.
+  Task<absl::Status> ReserveStop(int n, uint32_t seconds);
+  Task<absl::Status> ReleaseStop(int n);
   Task<absl::Status> HoldUpgrade(int n);
   Task<absl::Status> FinalizeUpgrade(int n);
 

@@ -80,6 +80,7 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
        {"ChangeRing/MOVE", "ChangeRing/REBUILD", "ChangeRing/BALANCE", "ChangeRing/CANCEL"}},
       {{"move", "weights"}, {"ChangeRing/WEIGH"}},
       {{"stored_settings"}, {"SetSettings"}},
+      {{"stop_leases"}, {"ReserveStop", "ReleaseStop"}},
       {{"encryption"}, {"Reencrypt"}},
       {{"purge_command"}, {"Purge"}},
       {{"purge", "lossy_writes", "stalled_hints"}, {"ClearRepairNeed"}},

@@ -72,7 +72,7 @@ Task<void> Year::SickNode() {
 
   base::sim::DiskFaults& disk = cluster.machine(sick).files().faults();
   const Micros end = world_.now() + (world_.random().Between(15, 35) * kSecond);
-  const auto how = world_.Pick<std::string>({"hangs", "crawls", "fails", ""});
+  const auto how = world_.Pick<std::string>({"hangs", "crawls", "fails", "lacks inodes", ""});
   Rules rules;
   if (how == "hangs") world_.Spawn(HangDisk(sick, end));
   if (how == "crawls")
@@ -80,6 +80,7 @@ Task<void> Year::SickNode() {
         .stalls = 1,
         .stall = world_.Pick<absl::Duration>({absl::Milliseconds(100), absl::Milliseconds(1500)})};
   if (how == "fails") disk = {.write_errors = 1, .sync_errors = 1};
+  if (how == "lacks inodes") disk = {.lacks_inodes = true};
   const size_t cut = how.empty() ? 1 + world_.random().Below(nodes.size() - 2) : 0;
   for (size_t i = 1; i <= cut; ++i) {
     world_.Note(base::StrCat("n", nodes[i], " does not reach n", sick));

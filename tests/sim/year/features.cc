@@ -52,6 +52,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kBackups, "backups", 0.3, "Backups, snapshots and points in time are restored beside the tables, while the store fails too."},
     {kWeights, "weights", 0.4, "Nodes have different weights, which the operator changes."},
     {kStoredSettings, "stored_settings", 0.4, "The operator stores and resets a setting for the cluster."},
+    {kStopLeases, "stop_leases", 0.3, "The operator reserves the stop of a node, and releases it or lets it expire."},
     {kEncryption, "encryption", 0.3, "Files and backups are encrypted. The operator rotates the master key, and rewrites files."},
     {kPurgeCommand, "purge_command", 0.15, "The operator runs `tholos purge` again and again."},
     {kLateEncryption, "late_encryption", 0.33, "With encryption and without backups, a machine gets the key only when it restarts."},

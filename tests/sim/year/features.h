@@ -54,6 +54,7 @@ enum class Feature : uint8_t {
   kBackups,
   kWeights,
   kStoredSettings,
+  kStopLeases,
   kEncryption,
   kPurgeCommand,
   kLateEncryption,

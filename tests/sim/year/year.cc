@@ -162,6 +162,7 @@ void Year::StartClients() {
       (void)co_await admin_.Purge(world_.AnyNode(), id);
     });
   if (world_.Has(kStoredSettings)) start(1, 10000, [this] { return intent_.ChangeSetting(); });
+  if (world_.Has(kStopLeases)) start(1, 15000, [this] { return ReserveStop(); });
   if (world_.Has(kBackups)) start(1, 1500, [this] { return backups_.Step(); });
 }
 
@@ -179,6 +180,13 @@ Task<void> Year::Maintain() {
   (void)co_await admin_.PauseRepair(n, true);
   co_await base::SleepFor(world_.Millis(0, 500));
   (void)co_await admin_.PauseRepair(n, false);
+}
+
+// A lease must not keep any episode from ending. tests/sim/scenarios/health_test.cc checks that leases exclude each other.
+Task<void> Year::ReserveStop() {
+  const auto seconds = static_cast<uint32_t>(world_.random().Between(1, 5));
+  if (!(co_await admin_.ReserveStop(world_.AnyNode(), seconds)).ok()) co_return;
+  if (world_.Chance(0.5)) (void)co_await admin_.ReleaseStop(world_.AnyNode());
 }
 
 Task<void> Year::RotateKeys() {

@@ -62,6 +62,7 @@ class Year {
   void StartClients();
   Task<void> RunEpisode(Feature kind);
   Task<void> Maintain();
+  Task<void> ReserveStop();
   Task<void> RotateKeys();
   void CheckKeyStreams();
   // The clients are paused.

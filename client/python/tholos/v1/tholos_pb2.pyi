@@ -327,6 +327,14 @@ class KeyspacePlacement(_message.Message):
     placement: int
     def __init__(self, keyspace: _Optional[str] = ..., placement: _Optional[int] = ...) -> None: ...
 
+class Notice(_message.Message):
+    __slots__ = ["large_response", "leave"]
+    LARGE_RESPONSE_FIELD_NUMBER: _ClassVar[int]
+    LEAVE_FIELD_NUMBER: _ClassVar[int]
+    large_response: bool
+    leave: bool
+    def __init__(self, leave: bool = ..., large_response: bool = ...) -> None: ...
+
 class Placement(_message.Message):
     __slots__ = ["last_tokens", "replicas"]
     LAST_TOKENS_FIELD_NUMBER: _ClassVar[int]
@@ -464,10 +472,12 @@ class SessionRequest(_message.Message):
     def __init__(self, calls: _Optional[_Iterable[_Union[SessionCall, _Mapping]]] = ...) -> None: ...
 
 class SessionResponse(_message.Message):
-    __slots__ = ["answers"]
+    __slots__ = ["answers", "notice"]
     ANSWERS_FIELD_NUMBER: _ClassVar[int]
+    NOTICE_FIELD_NUMBER: _ClassVar[int]
     answers: _containers.RepeatedCompositeFieldContainer[SessionAnswer]
-    def __init__(self, answers: _Optional[_Iterable[_Union[SessionAnswer, _Mapping]]] = ...) -> None: ...
+    notice: Notice
+    def __init__(self, answers: _Optional[_Iterable[_Union[SessionAnswer, _Mapping]]] = ..., notice: _Optional[_Union[Notice, _Mapping]] = ...) -> None: ...
 
 class TokenRange(_message.Message):
     __slots__ = ["after", "last"]
@@ -595,23 +605,37 @@ class Values(_message.Message):
     values: _containers.RepeatedCompositeFieldContainer[Value]
     def __init__(self, values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ...) -> None: ...
 
+class WatchCredit(_message.Message):
+    __slots__ = ["bytes", "id"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
+    id: int
+    def __init__(self, id: _Optional[int] = ..., bytes: _Optional[int] = ...) -> None: ...
+
 class WatchManyRequest(_message.Message):
-    __slots__ = ["id", "start"]
+    __slots__ = ["credits", "id", "start", "window_bytes"]
+    CREDITS_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
+    WINDOW_BYTES_FIELD_NUMBER: _ClassVar[int]
+    credits: _containers.RepeatedCompositeFieldContainer[WatchCredit]
     id: int
     start: WatchRequest
-    def __init__(self, id: _Optional[int] = ..., start: _Optional[_Union[WatchRequest, _Mapping]] = ...) -> None: ...
+    window_bytes: int
+    def __init__(self, id: _Optional[int] = ..., start: _Optional[_Union[WatchRequest, _Mapping]] = ..., window_bytes: _Optional[int] = ..., credits: _Optional[_Iterable[_Union[WatchCredit, _Mapping]]] = ...) -> None: ...
 
 class WatchManyResponse(_message.Message):
-    __slots__ = ["error", "id", "response"]
+    __slots__ = ["error", "id", "notice", "response"]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    NOTICE_FIELD_NUMBER: _ClassVar[int]
     RESPONSE_FIELD_NUMBER: _ClassVar[int]
     error: Error
     id: int
+    notice: Notice
     response: WatchResponse
-    def __init__(self, id: _Optional[int] = ..., response: _Optional[_Union[WatchResponse, _Mapping]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., response: _Optional[_Union[WatchResponse, _Mapping]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., notice: _Optional[_Union[Notice, _Mapping]] = ...) -> None: ...
 
 class WatchRequest(_message.Message):
     __slots__ = ["consistency", "cursor", "heartbeat_seconds", "keyspace", "query", "raw_values", "row_bytes_max", "row_format", "snapshot", "values"]
@@ -638,12 +662,13 @@ class WatchRequest(_message.Message):
     def __init__(self, query: _Optional[str] = ..., values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ..., raw_values: _Optional[bytes] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., cursor: _Optional[bytes] = ..., snapshot: bool = ..., row_format: _Optional[_Union[RowFormat, str]] = ..., heartbeat_seconds: _Optional[int] = ..., row_bytes_max: _Optional[int] = ...) -> None: ...
 
 class WatchResponse(_message.Message):
-    __slots__ = ["caught_up", "changes", "clustering_key_size", "columns", "cursor", "partition_key_size", "static_columns"]
+    __slots__ = ["caught_up", "changes", "clustering_key_size", "columns", "cursor", "notice", "partition_key_size", "static_columns"]
     CAUGHT_UP_FIELD_NUMBER: _ClassVar[int]
     CHANGES_FIELD_NUMBER: _ClassVar[int]
     CLUSTERING_KEY_SIZE_FIELD_NUMBER: _ClassVar[int]
     COLUMNS_FIELD_NUMBER: _ClassVar[int]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
+    NOTICE_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_SIZE_FIELD_NUMBER: _ClassVar[int]
     STATIC_COLUMNS_FIELD_NUMBER: _ClassVar[int]
     caught_up: bool
@@ -651,9 +676,10 @@ class WatchResponse(_message.Message):
     clustering_key_size: int
     columns: _containers.RepeatedCompositeFieldContainer[Column]
     cursor: bytes
+    notice: Notice
     partition_key_size: int
     static_columns: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., caught_up: bool = ..., columns: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., partition_key_size: _Optional[int] = ..., clustering_key_size: _Optional[int] = ..., static_columns: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., caught_up: bool = ..., columns: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., partition_key_size: _Optional[int] = ..., clustering_key_size: _Optional[int] = ..., static_columns: _Optional[_Iterable[str]] = ..., notice: _Optional[_Union[Notice, _Mapping]] = ...) -> None: ...
 
 class Consistency(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -18,7 +18,7 @@ import (
 type agent struct {
 	db      *tholos.Client
 	rows    *tholos.Rows
-	changes func() (tholos.Changes, error, bool)
+	watches []func() (tholos.Changes, error, bool)
 }
 
 func must[T any](value T, err error) T {
@@ -63,10 +63,11 @@ func (a *agent) run(ctx context.Context, command string, words []string) (rows [
 		}
 		err = source.Err()
 	case "watch":
-		a.changes, _ = iter.Pull2(a.db.Watch(ctx, tholos.WatchOptions{Snapshot: true}, words[0]))
+		next, _ := iter.Pull2(a.db.Watch(ctx, tholos.WatchOptions{Snapshot: true}, words[0]))
+		a.watches = append(a.watches, next)
 	case "changes":
 		var response tholos.Changes
-		response, err, _ = a.changes()
+		response, err, _ = a.watches[must(strconv.Atoi(append(words, "0")[0]))]()
 		for _, change := range response.Changes {
 			rows = append(rows, change.Row)
 		}
@@ -86,7 +87,8 @@ func main() {
 	}
 	a := agent{db: must(tholos.Connect(ctx, config))}
 	asField := strings.NewReplacer("[", "\t", "]", "", " ", ",", "<nil>", "null")
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Buffer(nil, 16<<20); lines.Scan(); {
 		words := strings.Split(lines.Text(), "\t")
 		rows, err := a.run(ctx, words[0], words[1:])
 		if errors.Is(err, tholos.ErrApplied) {
