@@ -34,6 +34,7 @@ tholos_module(coordinator
     decide/decider.cc
     decide/proposal.cc
     decide/proposer.cc
+    decide/reduced_rows.cc
     decide/serial_read.cc
     decide/settled_note.cc
     decide/state_sweep.cc
@@ -108,6 +109,7 @@ tholos_module(coordinator
     decide/decider_test.cc
     decide/proposal_test.cc
     decide/recovery_test.cc
+    decide/reduced_rows_test.cc
     decide/fast_ballot_test.cc
     hints/hint_format_test.cc
     hints/hint_replayer_test.cc

@@ -35,7 +35,9 @@ using DecideFunction = std::function<absl::StatusOr<std::optional<data::Mutation
     const data::Partition& found, data::Timestamp timestamp)>;
 
 struct Conditional {
-  // Has a key; reads forward, and its limits hold all that it asks for.
+  // Has a key; reads forward, and its limits hold all that it asks for. If it names columns, they include all cells that `decide`
+  // reads or overwrites. Other cells may then be missing from `found`, or lack their values, but a row is live exactly if the whole
+  // row is. A decision that writes nothing is always made on whole collections.
   data::ReadCommand read;
   DecideFunction decide;
   // The client chooses this id. A write that was applied under it within the last hour is not

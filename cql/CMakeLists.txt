@@ -7,6 +7,7 @@ tholos_module(cql
     statements/dialects.cc
     analysis/alternatives.cc
     analysis/clustering.cc
+    analysis/cell_needs.cc
     analysis/conditions.cc
     analysis/context.cc
     analysis/expression.cc

@@ -9,6 +9,7 @@ tholos_module(data
     counter.cc
     difference.cc
     encoded_result.cc
+    element_slice.cc
     encoded_row.cc
     expire.cc
     index_places.cc

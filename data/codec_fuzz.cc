@@ -39,13 +39,14 @@ void ReadInPlace(std::string_view bytes) {
 void WalkRow(std::string_view bytes) {
   constexpr int64_t kNow = 1767225600;
   constexpr ColumnId kColumns[] = {1, 2};
+  static const ElementSlice kElements[] = {{2, {"a", "c"}}, {2, {"p", "q"}}};
   base::Reader in(bytes);
   Row row;
   const size_t size = DecodeRowBody(&in, &row).ok() ? bytes.size() - in.remaining() : 0;
   THOLOS_CHECK(InspectRow(bytes, kNow).body_bytes == size);
   std::string kept;
-  if (!KeepColumns(kColumns, kNow, bytes, &kept).has_value() || size == 0) return;
-  KeepColumns(kColumns, kNow, &row);
+  if (!KeepColumns({kColumns, kElements}, kNow, bytes, &kept).has_value() || size == 0) return;
+  KeepColumns({kColumns, kElements}, kNow, &row);
   base::Reader again(kept);
   Row decoded;
   THOLOS_CHECK(DecodeRowBody(&again, &decoded).ok() && decoded == row);
@@ -96,6 +97,7 @@ std::vector<std::string> FuzzSeeds() {
   ReadCommand command{.key = mutation.update.key, .slices = {{"a", "b"}, {"c", ""}}};
   command.after = Position{mutation.update.key, "a"};
   command.columns = {0, 2};
+  command.elements = {{2, {"a", "c"}}};
   std::string body;
   EncodeRowBody(mutation.update.rows[0], &body);
   return {'\0' + EncodeMutation(mutation),   '\1' + EncodePartitions({mutation.update}),

@@ -26,7 +26,7 @@ ReadCommand::Columns SomeColumns(base::RandomStream& random) {
 TEST(EncodedRow, GivesWhatTheDecodedRowGives) {
   base::RandomStream random(base::sim::SeedFromEnvironment());
   for (int i = 0; i < 5000; ++i) {
-    const PartitionShape shape{.realistic_times = random.Chance(0.5)};
+    const PartitionShape shape{.elements_max = 8, .realistic_times = random.Chance(0.5)};
     Row row = RandomRow(random, "", shape);
     const int64_t now = RandomSeconds(random, shape);
     const std::string body = BodyOf(row);
@@ -40,10 +40,11 @@ TEST(EncodedRow, GivesWhatTheDecodedRowGives) {
     ASSERT_EQ(InspectRow(body.substr(0, random.Below(body.size())), now).body_bytes, 0U);
 
     const ReadCommand::Columns columns = SomeColumns(random);
+    const std::vector<ElementSlice> elements = RandomElements(random);
     std::string kept;
-    const std::optional<size_t> left_out = KeepColumns(columns, now, body, &kept);
+    const std::optional<size_t> left_out = KeepColumns({columns, elements}, now, body, &kept);
     if (!left_out.has_value()) kept = body;
-    ASSERT_EQ(KeepColumns(columns, now, &row), left_out.value_or(0));
+    ASSERT_EQ(KeepColumns({columns, elements}, now, &row), left_out.value_or(0));
     ASSERT_EQ(kept, BodyOf(row));
     ASSERT_EQ(row.LiveAt(now), facts.live);
   }
@@ -57,16 +58,19 @@ TEST(KeepColumns, RowsThatLookEqualMergeToWhatTheyShow) {
     const Row common = RandomRow(random, "");
     const int64_t now = RandomSeconds(random);
     const ReadCommand::Columns columns = SomeColumns(random);
+    const std::vector<ElementSlice> elements = RandomElements(random);
     const auto shown = [&](Row row) {
       ExpireRow(&row, now);
-      KeepColumns(columns, now, &row);
+      KeepColumns({columns, elements}, now, &row);
       return row;
     };
     Row a = common;
     Row b = common;
-    for (Row* replica : {&a, &b})
-      MergeInto(replica,
-                {.cells = {RandomCell(random, 2 * static_cast<ColumnId>(random.Below(3)))}});
+    for (Row* replica : {&a, &b}) {
+      const auto column = static_cast<ColumnId>(random.Below(5));
+      const std::string path(column % 2 == 0 ? 0 : 1 + random.Below(2), 'a');
+      MergeInto(replica, {.cells = {RandomCell(random, column).At(path)}});
+    }
     if (a == b || shown(a) != shown(b)) continue;
     ++different_but_equal;
     MergeInto(&b, a);
@@ -75,12 +79,39 @@ TEST(KeepColumns, RowsThatLookEqualMergeToWhatTheyShow) {
   EXPECT_GT(different_but_equal, 1000);
 }
 
+TEST(KeepColumns, KeepsTheElementsOfAnySliceAndNoOthers) {
+  base::RandomStream random(base::sim::SeedFromEnvironment());
+  const ReadCommand::Columns columns = {0, 1, 3};
+  for (int i = 0; i < 5000; ++i) {
+    // Together they are in no order, and overlap.
+    std::vector<ElementSlice> slices = RandomElements(random);
+    std::ranges::move(RandomElements(random), std::back_inserter(slices));
+    Row row = RandomRow(random, "", {.elements_max = 8});
+    row.liveness = {.timestamp = 1};
+    std::vector<Cell> expected = row.cells;
+    std::erase_if(expected, [&slices](const Cell& cell) {
+      const auto names_column = [&](const ElementSlice& slice) {
+        return slice.column == cell.column;
+      };
+      const auto has_cell = [&](const ElementSlice& slice) {
+        return names_column(slice) && slice.paths.Contains(cell.path);
+      };
+      return cell.column == 2 ||
+             (std::ranges::any_of(slices, names_column) && std::ranges::none_of(slices, has_cell));
+    });
+    const std::vector<ComplexDeletion> deletions = row.complex_deletions;
+    KeepColumns({columns, Normalized(slices)}, 0, &row);
+    ASSERT_EQ(row.cells, expected);
+    ASSERT_EQ(row.complex_deletions, deletions);
+  }
+}
+
 TEST(KeepColumns, TellsApartRowsThatAreLiveOnlyOnTheirOwn) {
   Row a{.cells = {Cell::Value(1, 5, "x"), Cell::Tombstone(2, 7, 0)}};
   Row b{.cells = {Cell::Tombstone(1, 6, 0), Cell::Value(2, 4, "y")}};
   const ReadCommand::Columns only_first = {0};
-  KeepColumns(only_first, 0, &a);
-  KeepColumns(only_first, 0, &b);
+  KeepColumns({only_first}, 0, &a);
+  KeepColumns({only_first}, 0, &b);
   EXPECT_EQ(a.cells, std::vector{Cell::Value(1, 5, "")});
   EXPECT_EQ(b.cells, std::vector{Cell::Value(2, 4, "")});
 }

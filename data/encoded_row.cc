@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <optional>
 
 #include "absl/container/inlined_vector.h"
@@ -112,7 +113,38 @@ void WriteKeptRow(const RowWalk& walk, const KeptDeletions& deletions, const Kep
   body->resize(static_cast<size_t>(out.position() - body->data()));
 }
 
+// The first slice that does not end before this element. It may be of a later column.
+auto FirstSliceFrom(std::span<const ElementSlice> elements, ColumnId column,
+                    std::string_view path) {
+  return std::ranges::partition_point(elements, [&](const ElementSlice& slice) {
+    return slice.column != column ? slice.column < column
+                                  : !slice.paths.upper.empty() && slice.paths.upper <= path;
+  });
+}
+
+// REQUIRES: the column is needed.
+bool IsNeededElement(std::span<const ElementSlice> elements, ColumnId column,
+                     std::string_view path) {
+  const auto slice = FirstSliceFrom(elements, column, path);
+  if (slice != elements.end() && slice->column == column) return slice->paths.lower <= path;
+  return slice == elements.begin() || std::prev(slice)->column != column;
+}
+
+// `cell` is an element that is not needed.
+[[gnu::always_inline]] inline RowWalk::Skipped SkipToNeededElement(
+    std::span<const ElementSlice> elements, const EncodedCell& cell, RowWalk* walk) {
+  const auto slice = FirstSliceFrom(elements, cell.column, cell.path);
+  if (slice == elements.end() || slice->column != cell.column) return walk->SkipElements();
+  return walk->SkipElements([lower = std::string_view(slice->paths.lower)](std::string_view path) {
+    return base::IsShortBefore(path, lower);
+  });
+}
+
 }  // namespace
+
+bool NeededCells::Has(ColumnId column, std::string_view path) const {
+  return std::ranges::binary_search(columns, column) && IsNeededElement(elements, column, path);
+}
 
 RowFacts InspectRow(std::string_view bytes, int64_t now_seconds) {
   RowWalk walk(bytes);
@@ -136,11 +168,9 @@ RowFacts InspectRow(std::string_view bytes, int64_t now_seconds) {
   return facts;
 }
 
-size_t KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds, Row* row) {
+size_t KeepColumns(const NeededCells& needed, int64_t now_seconds, Row* row) {
   if (!row->LiveAt(now_seconds)) return 0;
-  const auto is_other = [columns](const auto& part) {
-    return !std::ranges::binary_search(columns, part.column);
-  };
+  const auto is_other = [&needed](const Cell& cell) { return !needed.Has(cell.column, cell.path); };
   const auto is_live = [now_seconds](const Cell& cell) { return cell.LiveAt(now_seconds); };
   const bool needs_witness =
       !row->liveness.LiveAt(now_seconds) && std::ranges::all_of(row->cells, [&](const Cell& cell) {
@@ -160,12 +190,15 @@ size_t KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds, Row* 
     ++kept;
   }
   row->cells.erase(kept, row->cells.end());
-  std::erase_if(row->complex_deletions, is_other);
+  std::erase_if(row->complex_deletions, [&needed](const ComplexDeletion& deletion) {
+    return !std::ranges::binary_search(needed.columns, deletion.column);
+  });
   return left_out;
 }
 
-std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds,
+std::optional<size_t> KeepColumns(const NeededCells& needed, int64_t now_seconds,
                                   std::string_view body, std::string* out) {
+  const auto& [columns, elements] = needed;
   RowWalk walk(body);
   KeptCells cells;
   std::optional<size_t> witness;
@@ -174,7 +207,8 @@ std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now
   auto column = columns.begin();
   for (EncodedCell cell; walk.Next(&cell);) {
     while (column != columns.end() && *column < cell.column) ++column;
-    if (column != columns.end() && *column == cell.column) {
+    if (column != columns.end() && *column == cell.column &&
+        (elements.empty() || IsNeededElement(elements, cell.column, cell.path))) {
       live_without_witness |= cell.LiveAt(now_seconds);
       cells.push_back(cell);
       continue;
@@ -187,7 +221,7 @@ std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now
       cells.push_back(cell);
     }
     if (cell.path.empty()) continue;
-    const RowWalk::Skipped rest = walk.SkipElements();
+    const RowWalk::Skipped rest = SkipToNeededElement(elements, cell, &walk);
     left_out += (kCellHeaderBytes * rest.cells) + rest.path_bytes +
                 (now_seconds < walk.expires_at() ? rest.value_bytes : 0);
   }

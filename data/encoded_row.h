@@ -11,6 +11,7 @@
 
 #include "base/short_bytes.h"
 #include "data/codec_flags.h"
+#include "data/element_slice.h"
 #include "data/partition.h"
 #include "data/scan/body_reader.h"
 
@@ -85,26 +86,33 @@ class RowWalk {
     }
   }
 
-  // Passes further elements of the last cell's collection while they are values with the expiry of the liveness, and does not check
-  // their order. It leaves any other to Next.
+  // Passes further elements of the last cell's collection while they are values with the expiry of the liveness and `skips(path)`
+  // holds. It does not check their order, and leaves any other to Next.
   struct Skipped {
     size_t cells = 0;
     size_t path_bytes = 0;
     size_t value_bytes = 0;
   };
-  [[gnu::always_inline]] Skipped SkipElements() {
+  [[gnu::always_inline]] Skipped SkipElements(auto skips) {
     Skipped skipped;
     const uint8_t usual = kPath | usual_flags();
     for (; cells_left_ > 0 && in_.remaining() > 0; --cells_left_, ++skipped.cells) {
       const auto header = static_cast<uint8_t>(*in_.position());
       if ((header & ~kOwnTimestamp) != usual) break;
-      in_.Skip(1);
-      path_ = in_.Bytes();
+      BodyReader next = in_;
+      next.Skip(1);
+      const std::string_view path = next.Bytes();
+      if (!skips(path)) break;
+      in_ = next;
+      path_ = path;
       if (header != usual) in_.Varint();
       skipped.path_bytes += path_.size();
       skipped.value_bytes += in_.Bytes().size();
     }
     return skipped;
+  }
+  [[gnu::always_inline]] Skipped SkipElements() {
+    return SkipElements([](std::string_view) { return true; });
   }
 
   bool ok() const { return in_.ok(); }
@@ -260,18 +268,26 @@ struct RowFacts {
 // `bytes` begin with a row body.
 RowFacts InspectRow(std::string_view bytes, int64_t now_seconds);
 
-// Reduces a row to what a reader of `columns` (ascending) needs. A row that is not live stays whole: it has no value. A live row
-// keeps its liveness, its tombstone, and all that it has of those columns. If nothing of that is live, it also keeps its first
-// live cell, without the value.
+// The cells that a reader needs, as ReadCommand::columns and ReadCommand::elements name them.
+struct NeededCells {
+  std::span<const ColumnId> columns;
+  std::span<const ElementSlice> elements = {};
+
+  bool Has(ColumnId column, std::string_view path) const;
+};
+
+// Reduces a row to what a reader needs. A row that is not live stays whole: it has no value. A live row keeps its liveness, its
+// tombstone, the needed cells and the tombstones of their columns. If nothing of that is live, it also keeps its first live cell,
+// without the value.
 //
 // That cell is a witness. Two replicas that both return it agree that the row is live after merging, since neither has a tombstone
 // over it. "Live on both" would not be enough: each may have deleted the cell that is live on the other.
 //
-// The result estimates the stored bytes of the other columns' cells.
-size_t KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds, Row* row);
+// The result estimates the stored bytes of the other cells.
+size_t KeepColumns(const NeededCells& needed, int64_t now_seconds, Row* row);
 // The same on the encoded form. Nothing: the row stays as it is, or is malformed, and `*out` is unspecified. It may not notice
 // that elements which it leaves out are malformed.
-std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds,
+std::optional<size_t> KeepColumns(const NeededCells& needed, int64_t now_seconds,
                                   std::string_view body, std::string* out);
 
 }  // namespace tholos::data

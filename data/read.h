@@ -11,6 +11,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "base/checksum.h"
+#include "data/element_slice.h"
 #include "data/partition.h"
 
 namespace tholos::data {
@@ -66,6 +67,9 @@ struct ReadCommand {
   // and must not be written anywhere. Without it, rows are whole.
   using Columns = absl::InlinedVector<ColumnId, 6>;
   std::optional<Columns> columns = std::nullopt;
+  // Of a collection among `columns` that has slices here, only these elements are needed. They are Normalized, and have no effect
+  // without `columns`. From level 14.
+  std::vector<ElementSlice> elements = {};
 
   // The key's token, or the first one of the range.
   Token RoutingToken() const;
@@ -112,9 +116,10 @@ base::Hash128 DigestOf(const ReadResult& result);
 //            slice count (varint) | slices: lower, upper (bytes each) |
 //            [after: key (bytes), [clustering (bytes)]] | row limit, limit per partition, bytes
 //            limit (varints) | [bytes max (varint)] | now (signed varint) | [row bytes max (varint)] |
-//            [column count (varint) | column ids (varints)]
+//            [column count (varint) | column ids (varints)] |
+//            [element count (varint) | elements: column id (varint), lower, upper (bytes each)]
 //            flags: 0x01 one key, 0x02 reversed, 0x04 after, 0x08 after has a clustering key, 0x10
-//            bytes max, 0x20 row bytes max, 0x40 columns
+//            bytes max, 0x20 row bytes max, 0x40 columns, 0x80 elements (only with columns)
 //   result   version (1: 0x02) | flags (1) | partition count (varint) | partitions |
 //            [end's clustering key (bytes)] | [needed (varint)]
 //            flags: 0x01 more, 0x02 rows are in descending order, 0x04 has an end, 0x08 which has

@@ -18,7 +18,7 @@ enum CommandFlags : uint8_t {
   kBytesMax = 0x10,
   kOmitsRows = 0x20,
   kNamesColumns = 0x40,
-  kCommandFlagsAll = 0x7F,
+  kNamesElements = 0x80,
 };
 
 constexpr size_t kSliceBytesMin = 2;
@@ -75,6 +75,14 @@ ReadCommand::Columns TakeColumnIds(base::Reader* in) {
   return columns;
 }
 
+std::vector<ElementSlice> TakeElements(base::Reader* in) {
+  std::vector<ElementSlice> elements;
+  for (size_t left = in->Count(1 + kSliceBytesMin); left > 0 && in->ok(); --left)
+    elements.push_back({TakeLimit(in), {std::string(in->Bytes()), std::string(in->Bytes())}});
+  if (elements.empty() || Normalized(elements) != elements) in->Fail();
+  return elements;
+}
+
 bool HasDescendingRows(const Partition& partition) {
   return partition.rows.size() > 1 && partition.rows[1].clustering < partition.rows[0].clustering;
 }
@@ -94,6 +102,7 @@ std::string EncodeReadCommand(const ReadCommand& command) {
   if (command.bytes_max != kUnlimited) flags |= kBytesMax;
   if (command.row_bytes_max != 0) flags |= kOmitsRows;
   if (command.columns.has_value()) flags |= kNamesColumns;
+  if (command.columns.has_value() && !command.elements.empty()) flags |= kNamesElements;
   base::PutU8(&out, flags);
   if (command.key.has_value()) {
     base::PutBytes(&out, command.key->key);
@@ -118,6 +127,13 @@ std::string EncodeReadCommand(const ReadCommand& command) {
     base::PutVarint(&out, command.columns->size());
     for (const ColumnId id : *command.columns) base::PutVarint(&out, id);
   }
+  if ((flags & kNamesElements) == 0) return out;
+  base::PutVarint(&out, command.elements.size());
+  for (const ElementSlice& slice : command.elements) {
+    base::PutVarint(&out, slice.column);
+    base::PutBytes(&out, slice.paths.lower);
+    base::PutBytes(&out, slice.paths.upper);
+  }
   return out;
 }
 
@@ -127,7 +143,7 @@ absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
   if (in.U8() != kReadVersion) in.Fail();
   const std::string_view table = in.Raw(16);
   const uint8_t flags = in.U8();
-  if ((flags & ~kCommandFlagsAll) != 0) in.Fail();
+  if ((flags & kNamesElements) != 0 && (flags & kNamesColumns) == 0) in.Fail();
   if ((flags & kAfterClustering) != 0 && (flags & kAfter) == 0) in.Fail();
   THOLOS_RETURN_IF_ERROR(in.status("read command"));
   command.table = *base::Uuid::FromBytes(table);
@@ -146,6 +162,7 @@ absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
   command.now_seconds = in.SignedVarint();
   if ((flags & kOmitsRows) != 0) command.row_bytes_max = in.Varint();
   if ((flags & kNamesColumns) != 0) command.columns = TakeColumnIds(&in);
+  if ((flags & kNamesElements) != 0) command.elements = TakeElements(&in);
   if (in.remaining() != 0) in.Fail();
   THOLOS_RETURN_IF_ERROR(in.status("read command"));
   return command;

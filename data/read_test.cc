@@ -130,7 +130,11 @@ TEST(LastPosition, IsTheLastRowOrPartition) {
 TEST(ReadCodec, CommandsRoundTrip) {
   base::RandomStream random(3);
   for (int i = 0; i < 3000; ++i) {
-    const ReadCommand command = RandomCommand(random);
+    ReadCommand command = RandomCommand(random);
+    if (random.Chance(0.3)) {
+      command.columns = {1, 3};
+      command.elements = RandomElements(random);
+    }
     const std::string bytes = EncodeReadCommand(command);
     const auto back = DecodeReadCommand(bytes);
     ASSERT_TRUE(back.ok()) << back.status();
@@ -150,6 +154,10 @@ TEST(ReadCodec, CommandsThatContradictThemselvesAreMalformed) {
     return !DecodeReadCommand(EncodeReadCommand(command)).ok();
   };
   EXPECT_FALSE(refused([](ReadCommand*) {}));
+  EXPECT_TRUE(refused([](ReadCommand* c) {
+    c->columns = {1};
+    c->elements = {{1, {"a", "c"}}, {1, {"b", "d"}}};
+  }));
   EXPECT_TRUE(refused([](ReadCommand* c) { c->range = {5, 5}; }));
   EXPECT_TRUE(refused([](ReadCommand* c) { c->range = {6, 5}; }));
   EXPECT_TRUE(refused([](ReadCommand* c) { c->slices = {{"b", "b"}}; }));

@@ -7,7 +7,9 @@ namespace tholos::data {
 
 size_t PrepareRow(const ReadCommand& command, Row* row) {
   ExpireRow(row, command.now_seconds);
-  return command.columns.has_value() ? KeepColumns(*command.columns, command.now_seconds, row) : 0;
+  return command.columns.has_value()
+             ? KeepColumns({*command.columns, command.elements}, command.now_seconds, row)
+             : 0;
 }
 
 size_t PrepareRow(const ReadCommand& command, std::optional<Row>* row) {

@@ -35,7 +35,8 @@ void ResultWriter::BeginPartition(const PartitionHeader& header) {
 bool ResultWriter::BeginPartition(const PartitionHeader& header, std::string_view static_body) {
   std::optional<size_t> left_out;
   if (command_.columns.has_value())
-    left_out = KeepColumns(*command_.columns, command_.now_seconds, static_body, &reduced_);
+    left_out = KeepColumns({*command_.columns, command_.elements}, command_.now_seconds,
+                           static_body, &reduced_);
   base::Reader in(left_out.has_value() ? reduced_ : static_body);
   Row& row = head_.static_row.emplace();
   if (!DecodeRowBody(&in, &row).ok() || !in.AtEnd()) return false;
@@ -60,7 +61,8 @@ void ResultWriter::WriteHead(const PartitionHeader& header, size_t left_out) {
 bool ResultWriter::AddRow(std::string_view clustering, std::string_view body) {
   std::optional<size_t> left_out;
   if (command_.columns.has_value())
-    left_out = KeepColumns(*command_.columns, command_.now_seconds, body, &reduced_);
+    left_out =
+        KeepColumns({*command_.columns, command_.elements}, command_.now_seconds, body, &reduced_);
   if (left_out.has_value()) body = reduced_;
   RowFacts facts = InspectRow(body, command_.now_seconds);
   if (facts.body_bytes != body.size() || body.empty()) return false;

@@ -54,8 +54,8 @@ int64_t Ledger::HorizonOf(int64_t pass_began_seconds) const {
                               2 * std::min(context_.clock_skew_max, absl::Hours(1)));
 }
 
-bool Ledger::AllReadMergedExpiry() const {
-  return feature::kMergedExpiry.IsOnAt(context_.cluster.Get()->transition().format_level);
+bool Ledger::AllReadNewestStatistics() const {
+  return feature::kFileStatistics.IsOnAt(context_.cluster.Get()->transition().format_level);
 }
 
 int64_t Ledger::TrustedSeconds(int64_t wall_seconds) const {

@@ -51,7 +51,7 @@ class Ledger final : public storage::ReconciledHorizon {
   int64_t ReconciledUpTo(const data::TableId& table, data::Token first,
                          data::Token last) const override;
   int64_t TrustedSeconds(int64_t wall_seconds) const override;
-  bool AllReadMergedExpiry() const override;
+  bool AllReadNewestStatistics() const override;
   int64_t HorizonOf(int64_t pass_began_seconds) const;
 
   // The groups are kept until the epoch changes.

@@ -45,7 +45,8 @@ inline constexpr Feature<14> kMasterKeys;          // The log has the ids of the
 inline constexpr Feature<14> kUnconfirmedResults;  // replica/unconfirmed_result.h
 inline constexpr Feature<14> kCommitPause;         // backup/commit_pause.h
 inline constexpr Feature<14> kShippedBatches;      // backup/batch_replay.h
-inline constexpr Feature<14> kMergedExpiry;        // sstable::TableStatistics::merged_expiry
+inline constexpr Feature<14> kFileStatistics;      // sstable: merged_expiry, and partition_marks.h
+inline constexpr Feature<14> kNamedElements;       // data::ReadCommand::elements
 inline constexpr Feature<14> kStopLease;           // node/health/stop_lease.h
 inline constexpr Feature<14> kScanIds;             // cql/paging.h
 inline constexpr Feature<14>

@@ -25,6 +25,7 @@ tholos_module(sstable
     filter_cache.cc
     format.cc
     json_dump.cc
+    partition_marks.cc
     reader.cc
     row_lookup.cc
     scrub.cc

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,7 +24,6 @@ struct ClusteringBounds {
   void Add(std::string_view clustering);
   // A range tombstone that was added has no end.
   void AddOpenEnd();
-  // `slices` are sorted and disjoint; none stands for all keys.
   bool Overlaps(const std::vector<data::Slice>& slices) const;
 
   void EncodeTo(std::string* out) const;
@@ -33,8 +33,15 @@ struct ClusteringBounds {
   bool has_headers = false;
   // All keys are in it. Nothing: the file has no row and no range tombstone.
   std::optional<data::Slice> keys;
+  // So many marks are in the file's filter (partition_marks.h). With none, any partition may have what some partition has.
+  uint64_t marks = 0;
+  // Only with marks: the keys of all rows are in it, without regard to range tombstones.
+  std::optional<data::Slice> row_keys = std::nullopt;
 
   friend bool operator==(const ClusteringBounds&, const ClusteringBounds&) = default;
 };
+
+// `slices` are sorted and disjoint; none stands for all keys.
+bool Overlaps(const data::Slice& keys, const std::vector<data::Slice>& slices);
 
 }  // namespace tholos::sstable

@@ -25,6 +25,8 @@ TEST(ClusteringBounds, HoldEveryKeyWhateverItsLengthAndOrder) {
     }
     ASSERT_EQ(forward, backward);
     for (const std::string& key : keys) ASSERT_TRUE(forward.Overlaps({{key, data::Behind(key)}}));
+    if (round % 3 == 0) forward.marks = 1 + random.Below(1000);
+    if (round % 6 == 0) forward.row_keys = forward.keys;
     const TableStatistics statistics{.bounds = forward};
     ASSERT_EQ(DecodeStatistics(EncodeStatistics(statistics)).value(), statistics);
   }

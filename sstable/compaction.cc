@@ -71,8 +71,11 @@ class Compaction {
       const TableMetadata& metadata = input->metadata();
       result_.input_bytes += metadata.file_bytes;
       result_.input_rows += metadata.statistics.rows;
-      partitions_left_ += metadata.statistics.partitions;
-      if (wanted.cold) cold_partitions_ += metadata.statistics.partitions;
+      const uint64_t filter_keys =
+          metadata.statistics.partitions +
+          (options_.partition_marks ? MarksAtMost(metadata.statistics) : 0);
+      keys_left_ += filter_keys;
+      if (wanted.cold) cold_keys_ += filter_keys;
       for (const TokenInterval& held : wanted.held) {
         scans.push_back(std::make_unique<TableScan>(input, held));
       }
@@ -197,12 +200,12 @@ class Compaction {
                           .dictionary_bytes = options_.dictionary_bytes,
                           .block_bytes = options_.block_bytes,
                           .clustering_bounds = options_.clustering_bounds,
-                          .merged_expiry = options_.merged_expiry};
+                          .merged_expiry = options_.merged_expiry,
+                          .partition_marks = options_.partition_marks};
     // The bound suits a single output only: each of many small files has few of the partitions.
-    if (options_.file_bytes_max == 0 && !HasGroups()) options.partitions_max = partitions_left_;
+    if (options_.file_bytes_max == 0 && !HasGroups()) options.partitions_max = keys_left_;
     if (has_cold_inputs_)
-      options.partitions_max =
-          group_ == kColdGroup ? cold_partitions_ : partitions_left_ - cold_partitions_;
+      options.partitions_max = group_ == kColdGroup ? cold_keys_ : keys_left_ - cold_keys_;
     if (options_.sharding.count > 4) options.write_bytes /= 4;
     THOLOS_CO_ASSIGN_OR_RETURN(writer_, co_await SSTableWriter::Create(fs_, std::move(options)));
     co_return absl::OkStatus();
@@ -213,7 +216,7 @@ class Compaction {
     writer_.reset();
     result_.output_bytes += output.file_bytes;
     result_.output_rows += output.statistics.rows;
-    partitions_left_ -= std::min(partitions_left_, output.statistics.partitions);
+    keys_left_ -= std::min(keys_left_, output.statistics.filter_keys());
     result_.outputs.push_back(std::move(output));
     co_return absl::OkStatus();
   }
@@ -251,8 +254,8 @@ class Compaction {
   std::map<int, std::unique_ptr<SSTableWriter>> parked_;  // the outputs of the other groups
   uint64_t parked_partitions_ = 0;
   CompactionResult result_;
-  uint64_t partitions_left_ = 0;  // of the inputs, at most
-  uint64_t cold_partitions_ = 0;  // among those
+  uint64_t keys_left_ = 0;  // the partitions and marks of the inputs, at most
+  uint64_t cold_keys_ = 0;  // among those
   uint64_t newest_input_ = 0;
   size_t next_split_ = 0;
 };

@@ -93,6 +93,7 @@ struct CompactionOptions {
   base::Sharding sharding = {};
   bool clustering_bounds = false;                       // WriterOptions::clustering_bounds
   std::optional<int64_t> merged_expiry = std::nullopt;  // WriterOptions::merged_expiry
+  bool partition_marks = false;                         // WriterOptions::partition_marks
 };
 
 struct CompactionResult {

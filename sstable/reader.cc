@@ -89,7 +89,7 @@ Task<absl::Status> SSTable::Load() {
     THOLOS_CO_ASSIGN_OR_RETURN(
         filter_, co_await options_.filters->Add(
                      *file_, {path(), footer_.file_id, footer_.filter,
-                              metadata_.statistics.partitions, share, memory_bytes()}));
+                              metadata_.statistics.filter_keys(), share, memory_bytes()}));
   } else if (options_.load_filter) {
     THOLOS_CO_ASSIGN_OR_RETURN(std::string filter, co_await ReadSection(footer_.filter, "filter"));
     absl::StatusOr<Filter> parsed = Filter::Parse(std::move(filter));

@@ -76,7 +76,7 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   size_t memory_bytes() const;
   size_t filter_bytes() const { return filter_->bytes(); }  // of these
   double false_positive_rate() const {
-    return FalsePositiveRate(filter_bytes(), metadata_.statistics.partitions);
+    return FalsePositiveRate(filter_bytes(), metadata_.statistics.filter_keys());
   }
 
   // False: the partition is not in here. By key range and filter, without I/O.

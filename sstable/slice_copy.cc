@@ -84,6 +84,8 @@ class SliceCopy {
     output.dictionary_bytes = 0;
     // A file has bounds only where all nodes can read them.
     output.clustering_bounds = from_->metadata().statistics.bounds.has_value();
+    output.partition_marks =
+        from_->metadata().statistics.filter_keys() > from_->metadata().statistics.partitions;
     output.merged_expiry = from_->metadata().statistics.merged_expiry;
     THOLOS_CO_ASSIGN_OR_RETURN(writer_, co_await SSTableWriter::Create(fs, std::move(output)));
     writer_->TakeDictionary(std::move(dictionary));

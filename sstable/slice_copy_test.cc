@@ -77,11 +77,14 @@ TEST(SliceCopy, HoldsWhatTheTableHasOfTheTokens) {
     TestWorld world(seed);
     const std::vector<Partition> partitions = RandomTable(random);
     WriterOptions options = TinyBlocks(1, random);
+    options.clustering_bounds = seed % 3 != 0;
+    options.partition_marks = seed % 3 == 1;
     if (seed % 4 == 0) {
       options.compression = Compression::kZstd;
       options.dictionary_bytes = 256;
     }
-    ASSERT_TRUE(world.Run(WriteTable(world.files(), options, partitions)).ok());
+    const auto written = world.Run(WriteTable(world.files(), options, partitions));
+    ASSERT_TRUE(written.ok());
     const TokenIntervals tokens = RandomTokens(random, partitions);
     const auto copy = world.Run(CopyAndRead(world.files(), tokens, TinyBlocks(2, random)));
     ASSERT_TRUE(copy.ok()) << copy.status();
@@ -94,6 +97,7 @@ TEST(SliceCopy, HoldsWhatTheTableHasOfTheTokens) {
     ASSERT_TRUE(all.ok()) << all.status();
     EXPECT_EQ(all->verified, "");
     ASSERT_EQ(all->partitions, partitions);
+    EXPECT_EQ(all->statistics.bounds, written->statistics.bounds);
   }
   EXPECT_GT(copied, 400u);
 }

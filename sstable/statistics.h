@@ -4,8 +4,8 @@
 // signed varints min_timestamp, max_timestamp, min_local_deletion_seconds,
 // max_local_deletion_seconds; varint raw_data_bytes; first key, last key: token as u64, key as
 // bytes; partition_bytes, partition_cells (size_histogram.h); clustering bounds: flags u8 (0x01 headers, 0x02
-// keys), [lower, upper as bytes]. Then merged_expiry (signed varint). Version 3 ends before that, version 2 before the bounds, and
-// version 1 with the keys.
+// keys, 0x04 marks, 0x08 row keys), [lower, upper as bytes], [marks as varint], [lower, upper of the rows]. Then merged_expiry
+// (signed varint). Version 3 ends before that, version 2 before the bounds, and version 1 with the keys.
 #pragma once
 
 #include <cstdint>
@@ -58,6 +58,8 @@ struct TableStatistics {
   // These belong to the partition that was added last; it is counted by the next one, or by End.
   uint64_t open_bytes = 0;
   uint64_t cells_before = 0;
+
+  uint64_t filter_keys() const { return partitions + (bounds.has_value() ? bounds->marks : 0); }
 
   void Add(const data::PartitionHeader& partition);
   void Add(const data::Row& row);

@@ -11,6 +11,7 @@
 #include "sstable/entry.h"
 #include "sstable/filter.h"
 #include "sstable/format.h"
+#include "sstable/partition_marks.h"
 #include "sstable/reader.h"
 
 namespace tholos::sstable {
@@ -244,6 +245,7 @@ class Verifier {
     if (entry.change.has_value() && *entry.change != in_effect_) {
       in_effect_ = *entry.change;
       counted_.AddRange(in_effect_);
+      THOLOS_RETURN_IF_ERROR(CheckMark(marks_.AddChange(in_effect_)));
     }
     if (entry.row.empty()) {
       if (!entry.change.has_value()) return absl::DataLossError("an entry that says nothing");
@@ -254,6 +256,7 @@ class Verifier {
     if (row.IsEmpty()) return absl::DataLossError("an empty row");
     ++report_.rows;
     counted_.Add(row);
+    marks_.AddRow(key.substr(prefix_length + 1));
     return absl::OkStatus();
   }
 
@@ -267,8 +270,22 @@ class Verifier {
     THOLOS_RETURN_IF_ERROR(DecodeHeader(value, &header));
     ++report_.partitions;
     counted_.Add(header);
-    if (filter_.MayContain(FilterHash(header.key.key))) return absl::OkStatus();
+    const uint64_t hash = FilterHash(header.key.key);
+    const auto mark =
+        marks_.BeginPartition(hash, !header.deletion.live() || header.static_row.has_value());
+    if (filter_.MayContain(hash)) return CheckMark(mark);
     return absl::DataLossError("a partition that the filter does not know");
+  }
+
+  bool HasMarks() const {
+    return claimed_.has_value() && claimed_->bounds.has_value() && claimed_->bounds->marks > 0;
+  }
+
+  // After a gap, a range tombstone may be of another partition than the last known one.
+  absl::Status CheckMark(std::optional<uint64_t> mark) const {
+    if (!mark.has_value() || !HasMarks() || gap_ || filter_.MayContain(*mark))
+      return absl::OkStatus();
+    return absl::DataLossError("a tombstone or static row that the filter does not know");
   }
 
   // What no block's checksum covers is nothing; so of a file with a finding this says nothing new.
@@ -285,6 +302,7 @@ class Verifier {
     counted_.End();
     counted_.AddFinalDeletion(in_effect_);
     counted_.merged_expiry = claimed_->merged_expiry;
+    if (HasMarks() && counted_.bounds.has_value()) marks_.Finish(&*counted_.bounds);
     if (!claimed_->bounds.has_value()) counted_.bounds.reset();
     if (claimed_->partition_bytes.empty()) counted_.partition_bytes = counted_.partition_cells = {};
     if (counted_ != *claimed_) {
@@ -308,6 +326,7 @@ class Verifier {
   std::string prefix_;  // of the last partition header
   std::string header_value_;
   data::Deletion in_effect_;  // of range tombstones, in that partition
+  MarkCollector marks_;
   TableStatistics counted_{.bounds = ClusteringBounds()};
 };
 

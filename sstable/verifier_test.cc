@@ -210,6 +210,16 @@ TEST(VerifyTable, APartitionUnknownToTheFilter) {
               ElementsAre("data block: a partition that the filter does not know"));
 }
 
+TEST(VerifyTable, ATombstoneUnknownToTheFilter) {
+  HandMade table = Good();
+  table.statistics.bounds = {.has_headers = true, .marks = 1};
+  table.blocks[0].entries[0].value.clear();
+  EncodeHeader({KeyOf(1), {0, 1}, std::nullopt}, &table.blocks[0].entries[0].value);
+  EXPECT_THAT(
+      Findings(table),
+      testing::Contains("data block: a tombstone or static row that the filter does not know"));
+}
+
 TEST(VerifyTable, WrongStatistics) {
   HandMade table = Good();
   ++table.statistics.rows;

@@ -46,6 +46,7 @@ SSTableWriter::SSTableWriter(base::FileSystem& fs, WriterOptions options,
   if (!options_.clustering_bounds) return;
   statistics_.bounds.emplace();
   statistics_.merged_expiry = options_.merged_expiry;
+  if (options_.partition_marks) marks_.emplace();
 }
 
 SSTableWriter::~SSTableWriter() {
@@ -61,7 +62,27 @@ void SSTableWriter::NoteFirstEntry(std::string_view clustering) {
   statistics_.AddClustering(clustering);
 }
 
+void SSTableWriter::NoteKey(bool has_header) {
+  const uint64_t hash = FilterHashOfPrefix(prefix_);
+  filter_.Add(hash);
+  if (!marks_.has_value()) return;
+  if (const auto mark = marks_->BeginPartition(hash, has_header)) filter_.Add(*mark);
+}
+
+void SSTableWriter::NoteChange(const data::Deletion& deletion) {
+  in_effect_ = deletion;
+  statistics_.AddRange(deletion);
+  if (!marks_.has_value()) return;
+  if (const auto mark = marks_->AddChange(deletion)) filter_.Add(*mark);
+}
+
+void SSTableWriter::NoteEndOfRows() {
+  if (std::exchange(ends_with_row_, false) && marks_.has_value())
+    marks_->AddRow(entry_key_.view().substr(prefix_.size() + 1));
+}
+
 void SSTableWriter::NotePartitionEnd() {
+  NoteEndOfRows();
   if (std::exchange(has_entry_, false))
     statistics_.AddClustering(entry_key_.view().substr(prefix_.size() + 1));
   statistics_.AddFinalDeletion(in_effect_);
@@ -152,14 +173,16 @@ void SSTableWriter::WritePendingChange() {
 void SSTableWriter::WriteRowEntry(std::string_view clustering, std::string_view body) {
   if (header_pending_) WriteHeader();
   if (!has_entry_) NoteFirstEntry(clustering);
+  if (body.empty()) {
+    NoteEndOfRows();
+  } else if (marks_.has_value() && !std::exchange(ends_with_row_, true)) {
+    marks_->AddRow(clustering);
+  }
   // The last entry was of this partition, so the key has its prefix already.
   entry_key_.Replace(prefix_.size(), {&kRowKind, 1});
   entry_key_.Append(clustering);
   const bool changes = pending_change_.has_value() && pending_change_->deletion != in_effect_;
-  if (changes) {
-    in_effect_ = pending_change_->deletion;
-    statistics_.AddRange(in_effect_);
-  }
+  if (changes) NoteChange(pending_change_->deletion);
   pending_change_.reset();
   if (data_.empty()) {
     block_header_ = header_value_.size() <= kIndexedHeaderBytesMax ? header_value_ : "";
@@ -199,7 +222,7 @@ void SSTableWriter::WriteHeader() {
     statistics_.Add(header_);
   }
   header_value_ = entry_value_;
-  filter_.Add(FilterHashOfPrefix(prefix_));
+  NoteKey(/*has_header=*/!bare_);
   if (data_.empty()) block_header_.clear();
   AddEntry();
 }
@@ -286,7 +309,8 @@ uint64_t SSTableWriter::bytes_if_finished() const {
   // Statistics, trailers and footer, but for keys; and what closing blocks adds to the index.
   constexpr uint64_t kTail = 4 << 10;
   const uint64_t keys = statistics_.first_key.key.size() + 6 * entry_key_.size();
-  return bytes() + page_.bytes() + root_.bytes() + 2 * statistics_.partitions + keys + kTail;
+  const uint64_t filter_keys = statistics_.partitions + (marks_.has_value() ? marks_->marks() : 0);
+  return bytes() + page_.bytes() + root_.bytes() + (2 * filter_keys) + keys + kTail;
 }
 
 // Everything behind the body.
@@ -316,6 +340,7 @@ Task<absl::StatusOr<TableMetadata>> SSTableWriter::Finish() {
   if (learning_) UseDictionary();
   CloseIndexPage();
   statistics_.End();
+  if (marks_.has_value() && statistics_.bounds.has_value()) marks_->Finish(&*statistics_.bounds);
   if (statistics_.partitions > 0) {
     const bool wrote_last = has_partition_ && !header_pending_;
     statistics_.last_key = DecodePartitionPrefix(wrote_last ? prefix_ : written_prefix_).value();

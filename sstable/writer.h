@@ -27,6 +27,7 @@
 #include "sstable/filter.h"
 #include "sstable/format.h"
 #include "sstable/key_buffer.h"
+#include "sstable/partition_marks.h"
 #include "sstable/statistics.h"
 
 namespace tholos::sstable {
@@ -49,6 +50,9 @@ struct WriterOptions {
   bool clustering_bounds = false;
   // TableStatistics::merged_expiry, which needs clustering_bounds. Releases up to 0.6 cannot open such a file.
   std::optional<int64_t> merged_expiry = std::nullopt;
+  // The filter gets marks (partition_marks.h), which count as partitions for partitions_max. It needs clustering_bounds, and
+  // releases up to 0.6 cannot open a file that has a mark.
+  bool partition_marks = false;
 };
 
 // Confined to one loop, one call at a time. Ends with Finish or Abandon; after a crash of the loop
@@ -124,6 +128,10 @@ class SSTableWriter {
   // REQUIRES: if has_entry_, entry_key_ is still that of the partition's last entry.
   void NotePartitionEnd();
   void NoteFirstEntry(std::string_view clustering);
+  void NoteKey(bool has_header);
+  void NoteChange(const data::Deletion& deletion);
+  // REQUIRES: if ends_with_row_, entry_key_ is still that of the row.
+  void NoteEndOfRows();
   void WriteRowEntry(std::string_view clustering, std::string_view body);
   absl::Status NoteEntries(std::string_view payload, std::string* first_key);
   absl::Status NoteEntry(std::string_view value);
@@ -165,6 +173,7 @@ class SSTableWriter {
   std::optional<uint64_t> file_digest_;  // of all before the footer, once that is made
   FilterBuilder filter_;
   TableStatistics statistics_;
+  std::optional<MarkCollector> marks_;
 
   // The current partition. Its header is written with the first thing that it holds.
   bool has_partition_ = false;
@@ -174,7 +183,8 @@ class SSTableWriter {
   std::string prefix_;
   std::string written_prefix_;  // of the last partition before it that was written
   std::string header_value_;
-  bool has_entry_ = false;  // a row or a change was written
+  bool has_entry_ = false;      // a row or a change was written
+  bool ends_with_row_ = false;  // Only with marks_: the last entry is a row.
   bool has_clustering_ = false;
   KeyBuffer last_clustering_;
   data::Deletion in_effect_;  // behind what was written

@@ -66,10 +66,7 @@ absl::Status SSTableWriter::NoteRowEntry(std::string_view value) {
   if (value.empty() || BeginsWithChange(value)) {
     THOLOS_ASSIGN_OR_RETURN(const RowEntry entry, DecodeRowEntry(value));
     // A block that begins inside a range tombstone repeats it.
-    if (entry.change.has_value() && *entry.change != in_effect_) {
-      in_effect_ = *entry.change;
-      statistics_.AddRange(in_effect_);
-    }
+    if (entry.change.has_value() && *entry.change != in_effect_) NoteChange(*entry.change);
     value = entry.row;
     if (value.empty()) return absl::OkStatus();
   }
@@ -77,6 +74,7 @@ absl::Status SSTableWriter::NoteRowEntry(std::string_view value) {
   const data::RowView row = data::TakeRowBodyView(&in);
   if (!in.AtEnd()) return absl::DataLossError("malformed row");
   statistics_.Add(row);
+  if (marks_.has_value()) marks_->AddRow(entry_key_.view().substr(prefix_.size() + 1));
   return absl::OkStatus();
 }
 
@@ -90,7 +88,8 @@ absl::Status SSTableWriter::NoteHeader(std::string_view value) {
   prefix_ = prefix;
   has_partition_ = true;
   in_effect_ = data::Deletion();
-  if (value == std::string_view(&kBareHeader, 1)) {
+  const bool is_bare = value == std::string_view(&kBareHeader, 1);
+  if (is_bare) {
     if (statistics_.partitions == 0) {
       THOLOS_ASSIGN_OR_RETURN(statistics_.first_key, DecodePartitionPrefix(prefix_));
     }
@@ -100,7 +99,7 @@ absl::Status SSTableWriter::NoteHeader(std::string_view value) {
     THOLOS_ASSIGN_OR_RETURN(header_.key, DecodePartitionPrefix(prefix_));
     statistics_.Add(header_);
   }
-  filter_.Add(FilterHashOfPrefix(prefix_));
+  NoteKey(/*has_header=*/!is_bare);
   return absl::OkStatus();
 }
 

@@ -25,6 +25,14 @@ struct Plan {
   int lives = 6;
 };
 
+// With it, an engine writes the files of the newest format level.
+class AlwaysReconciled final : public ReconciledHorizon {
+ public:
+  int64_t ReconciledUpTo(const data::TableId&, data::Token, data::Token) const override {
+    return data::kNoExpiry;
+  }
+};
+
 class Life {
  public:
   explicit Life(const Plan& plan)
@@ -36,6 +44,7 @@ class Life {
     w_.schema = TestSchema(2, plan.purge ? 5 : 864000, kCachedRows[plan.seed % 4]);
     // A third of them has secondary indexes, which come and go.
     if (plan.seed % 3 == 1) w_.schema = WithIndexes(*w_.schema, false);
+    if (plan.seed % 7 < 5) w_.reconciled = &reconciled_;
     if (plan.mutant_skip_sync) w_.options.faults = {"sync_skipped"};
     w_.options.memtable_bytes_max = 24 << 10;
     w_.options.commitlog_bytes_max = 48 << 10;
@@ -464,6 +473,7 @@ class Life {
                        storage::ToString(expected[0]), "\n  or one of ", expected.size()));
   }
 
+  const AlwaysReconciled reconciled_;
   EngineWorld w_;
   MutationMaker maker_;
   const Plan plan_;

@@ -125,7 +125,8 @@ class MemtableFlush {
 base::Task<absl::StatusOr<std::optional<sstable::TableMetadata>>> WriteMemtable(
     base::FileSystem& fs, sstable::WriterOptions options,
     std::shared_ptr<const Memtable> memtable) {
-  options.partitions_max = memtable->partitions().size();
+  // The number of marks is not known beforehand.
+  options.partitions_max = options.partition_marks ? 0 : memtable->partitions().size();
   THOLOS_CO_ASSIGN_OR_RETURN(auto writer,
                              co_await sstable::SSTableWriter::Create(fs, std::move(options)));
   MemtableFlush flush(std::move(memtable), *writer);

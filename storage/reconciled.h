@@ -21,8 +21,8 @@ class ReconciledHorizon {
   // Returns a wall second that has certainly passed, when the clock shows `wall_seconds`. Compaction
   // expires and purges by it.
   virtual int64_t TrustedSeconds(int64_t wall_seconds) const { return wall_seconds; }
-  // False while a node may still run, or go back to, a release that cannot open SSTables with sstable::TableStatistics::merged_expiry.
-  virtual bool AllReadMergedExpiry() const { return true; }
+  // False while a node may still run, or go back to, a release that cannot open SSTables with a merged expiry or partition marks.
+  virtual bool AllReadNewestStatistics() const { return true; }
 };
 
 }  // namespace tholos::storage

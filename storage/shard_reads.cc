@@ -91,7 +91,8 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::Read(data::ReadCommand
   if (absl::Status status = BeginRead(command, deadline, &read); !status.ok())
     return Answer::Ready(std::move(status));
   const std::optional<std::string_view> row = read.table->RowOf(command);
-  if (!row.has_value()) return DecodeRows(std::move(read), std::move(command), deadline);
+  if (!row.has_value() || (command.columns.has_value() && read.table->SkipsFindRow()))
+    return DecodeRows(std::move(read), std::move(command), deadline);
   const CompactionThrottle::Reading reading(*throttle_);
   auto state = read.table->FindRow(*command.key, *row);
   if (auto ready = state.TakeReady())

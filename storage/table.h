@@ -375,6 +375,7 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<void> AwaitEndOfCut();
   base::Task<absl::Status> FlushFrozen();
   base::Task<absl::Status> FlushOldest();
+  bool WritesPartitionMarks() const;
 
   // table_purge.cc
   bool NoteDeadPartsOfRow(const data::DecoratedKey& key, const data::RowState& state);

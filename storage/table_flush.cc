@@ -84,6 +84,12 @@ Task<void> Table::AwaitEndOfCut() {
   while (cut_.has_value()) co_await cut_ended_.Wait();
 }
 
+// Without clustering columns, every read of a partition needs all files that have it.
+bool Table::WritesPartitionMarks() const {
+  return schema_->clustering_size() > 0 && deps_.reconciled != nullptr &&
+         deps_.reconciled->AllReadNewestStatistics();
+}
+
 Task<absl::Status> Table::FlushOldest() {
   THOLOS_CO_RETURN_IF_ERROR(co_await files_->EnsureDirectory());
   if (const auto changes = change_log_) THOLOS_CO_RETURN_IF_ERROR(co_await changes->Sync());
@@ -101,10 +107,11 @@ Task<absl::Status> Table::FlushOldest() {
   options.table = schema_->id;
   options.block_bytes = compression_.block_bytes;
   options.clustering_bounds = true;
+  options.partition_marks = WritesPartitionMarks();
   // Only a file whose values all expire has a use for it.
   if (const int64_t expiry = frozen.memtable->latest_expiry();
       expiry != data::kNoExpiry && deps_.reconciled != nullptr &&
-      deps_.reconciled->AllReadMergedExpiry())
+      deps_.reconciled->AllReadNewestStatistics())
     options.merged_expiry = expiry;
   // Memory is waiting: the slow algorithm is for what a compaction has sorted out.
   options.compression = compression_.algorithm == sstable::Compression::kNone

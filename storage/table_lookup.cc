@@ -6,6 +6,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "base/status_macros.h"
+#include "sstable/partition_marks.h"
 #include "sstable/row_lookup.h"
 #include "storage/table.h"
 
@@ -130,7 +131,10 @@ Task<Answer> Table::FindRowInSources(const data::DecoratedKey& key, std::string_
   }
   look_into_memtables();
   const auto may_have = [&](const ViewedFile* file) {
-    return file->table->MayContain(key, wanted.filter_hash());
+    if (!file->table->MayContain(key, wanted.filter_hash())) return false;
+    const auto [is_always_needed, keys] =
+        sstable::ExtentOf(*file->table, key, wanted.filter_hash());
+    return is_always_needed || (keys != nullptr && keys->Contains(clustering));
   };
   size_t looked_at = 0;
   for (size_t i = 0; i < files.size(); ++i) {

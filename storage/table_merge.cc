@@ -345,6 +345,7 @@ sstable::CompactionOptions Table::OutputOptions() {
   };
   options.block_bytes = compression_.block_bytes;
   options.clustering_bounds = true;
+  options.partition_marks = WritesPartitionMarks();
   options.compression = compression_.algorithm;
   options.compression_level = compression_.level;
   return options;

@@ -122,7 +122,7 @@ tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios
 tholos_test(roles_sim_test SOURCES sim/scenarios/roles_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
-tholos_test(read_limits_sim_test SOURCES sim/scenarios/read_limits_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_cluster_sim)
+tholos_test(read_limits_sim_test SOURCES sim/scenarios/named_cells_test.cc sim/scenarios/read_limits_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_cluster_sim)
 
 tholos_test(watch_sim_test SOURCES sim/scenarios/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
 tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_faults_test.cc

@@ -115,6 +115,7 @@ base::Task<absl::Status> Decider::MeetLevel(std::shared_ptr<Asked> asked) {
     look->conditional = {.read = conditional.read,
                          .serial = conditional.serial,
                          .in_datacenter = conditional.in_datacenter};
+    if (!shard_.options.faults.Has("half_row_repeated")) look->conditional.read.columns.reset();
     std::vector<data::Slice>& slices = look->conditional.read.slices;
     if (!slices.empty())
       slices.insert(slices.end(), conditional.written.begin(), conditional.written.end());
@@ -259,14 +260,26 @@ base::Deadline Decider::LastDeadlineOf(const Group& group) {
       ->options.deadline;
 }
 
+// The members of a group see each other's writes, which could end the life of a reduced row but not of the whole one. Small rows
+// are not worth the risk of a second round.
+bool Decider::Reduces(const Group& group) const {
+  constexpr int64_t kWholeBytesMax = 8 << 10;
+  const data::ReadCommand& read = group[0]->conditional.read;
+  return group.size() == 1 && read.columns.has_value() &&
+         sizes_.Expected(read.table, ReadSizes::Kind::kPartition) > kWholeBytesMax;
+}
+
 base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideInRoom(const Place& place,
                                                                   const Group& group,
                                                                   replica::Ballot* written) {
   const bool alone = group.size() == 1;
   const uint64_t most = alone ? kReadBytesMax : kGroupBytesMax;
-  const int64_t expected = sizes_.Expected(std::get<0>(place), ReadSizes::Kind::kPartition);
-  uint64_t limit =
-      group.size() * static_cast<uint64_t>(ReadSizes::LimitFor(expected, kGroupBytesMax));
+  const auto first_limit = [&](const ReadSizes& sizes) {
+    const int64_t expected = sizes.Expected(std::get<0>(place), ReadSizes::Kind::kPartition);
+    return group.size() * static_cast<uint64_t>(ReadSizes::LimitFor(expected, kGroupBytesMax));
+  };
+  bool reduces = Reduces(group);
+  uint64_t limit = first_limit(reduces ? reduced_sizes_ : sizes_);
   while (alone || limit <= most) {
     ReadMemory::Room room;
     if (limit > group.size() * kSmallRead) {
@@ -276,8 +289,13 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideInRoom(const Place& p
     }
     uint64_t needed = 0;
     absl::StatusOr<data::Timestamp> decided =
-        co_await DecideTogether(place, group, limit, &needed, written);
+        co_await DecideTogether(place, group, reduces, limit, &needed, written);
     if (!absl::IsOutOfRange(decided.status())) co_return decided;
+    if (reduces && needed == 0) {
+      reduces = false;
+      limit = std::max(limit, first_limit(sizes_));
+      continue;
+    }
     if ((limit >= most && needed <= limit) || needed > kRowBytesMax) break;
     limit = std::max(needed + (needed / 8), std::min(4 * limit, most));
   }
@@ -356,11 +374,9 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
   return all;
 }
 
-base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place& place,
-                                                                    const Group& group,
-                                                                    uint64_t bytes_max,
-                                                                    uint64_t* needed,
-                                                                    replica::Ballot* written) {
+base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(
+    const Place& place, const Group& group, bool reduces, uint64_t bytes_max, uint64_t* needed,
+    replica::Ballot* written) {
   std::vector<const data::ReadCommand*> reads;
   const uint64_t mutation_max = shard_.options.mutation_bytes_max;
   Deciding deciding{
@@ -386,6 +402,10 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
     if (const auto note = SupersededNoteOf(asked->conditional)) deciding.requests.push_back(*note);
   }
   deciding.read = ReadOfAll(reads);
+  if (reduces) {
+    deciding.read.columns = reads[0]->columns;
+    deciding.read.elements = reads[0]->elements;
+  }
   deciding.read.bytes_max = bytes_max;
   deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
   deciding.repeated = [&](const std::vector<base::Uuid>& before) {
@@ -419,12 +439,16 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   deciding.decide = [&](const data::Partition& found,
                         data::Timestamp first) -> absl::StatusOr<std::optional<data::Mutation>> {
     const size_t each = std::max(LargestRowOf(found), data::ApproximateBytes(found) / group.size());
-    sizes_.Observe(std::get<0>(place), ReadSizes::Kind::kPartition, static_cast<int64_t>(each));
+    (reduces ? reduced_sizes_ : sizes_)
+        .Observe(std::get<0>(place), ReadSizes::Kind::kPartition, static_cast<int64_t>(each));
     if (group.size() > 1 && each * group.size() > kGroupBytesMax)
       return base::InvalidRequest("the rows are too large for a group");
     THOLOS_ASSIGN_OR_RETURN(std::optional<data::Mutation> write,
                             DecideInOrder(place, group, found, first, nullptr, &made));
     if (write.has_value()) return write;
+    if (!deciding.read.elements.empty() && !group[0]->repeated &&
+        !shard_.options.faults.Has("elements_shown_as_whole"))
+      return absl::OutOfRangeError("the answer needs whole collections");
     // A proposal needs a write, so without rows the notes take their place.
     const std::vector<base::Uuid> notes = deciding.applied();
     if (notes.empty()) return std::nullopt;

@@ -119,18 +119,22 @@ class Decider {
                                                               data::Timestamp first,
                                                               const Made* before, Made* made);
   // These return as Proposer::Decide does. The first takes the memory for the rows, and the second reads at most `bytes_max`.
+  // If it `reduces`, it reads only the cells that the one member names, and kOutOfRange without `needed` asks for whole rows.
   base::Task<absl::StatusOr<data::Timestamp>> DecideInRoom(const Place& place, const Group& group,
                                                            replica::Ballot* written);
   base::Task<absl::StatusOr<data::Timestamp>> DecideTogether(const Place& place, const Group& group,
-                                                             uint64_t bytes_max, uint64_t* needed,
+                                                             bool reduces, uint64_t bytes_max,
+                                                             uint64_t* needed,
                                                              replica::Ballot* written);
+  bool Reduces(const Group& group) const;
   static base::Deadline LastDeadlineOf(const Group& group);
 
   ShardContext& shard_;
   Proposer proposer_;
   const MakeDecisionsTable& make_table_;
   const size_t waiting_max_;
-  ReadSizes sizes_;                    // of what one statement reads
+  ReadSizes sizes_;  // of the whole rows that one statement reads
+  ReadSizes reduced_sizes_;
   PartitionMap<Place, Queue> queues_;  // with a running DecideAll each
 };
 

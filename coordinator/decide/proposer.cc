@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/no_space.h"
@@ -10,6 +11,7 @@
 #include "base/strings.h"
 #include "coordinator/decide/common.h"
 #include "coordinator/decide/fast_ballot.h"
+#include "coordinator/decide/reduced_rows.h"
 #include "coordinator/decide/settled_note.h"
 #include "coordinator/decide/stale_proposal.h"
 #include "coordinator/read/split_update.h"
@@ -32,17 +34,24 @@ constexpr absl::Duration kMoreRows = absl::Milliseconds(100);
 // The acceptance of a fast ballot may arrive after another proposer has already committed it.
 constexpr int kPausesForAcceptance = 6;
 
+// `first` is the time of the decision.
 absl::StatusOr<data::Partition> MergeRows(const Deciding& deciding,
-                                          const std::vector<replica::PrepareAnswer>& answers) {
+                                          const std::vector<replica::PrepareAnswer>& answers,
+                                          data::Timestamp first, const base::SeededBugs& faults) {
   data::Partition found{.key = deciding.place.key};
+  absl::InlinedVector<const data::Partition*, 5> merged;
   for (const replica::PrepareAnswer& answer : answers) {
     if (!answer.rows.has_value()) continue;
     if (answer.rows->more) {
       *deciding.needed = std::max(*deciding.needed, answer.rows->needed);
       return absl::OutOfRangeError("the rows are larger than expected");
     }
-    if (!answer.rows->partitions.empty()) data::MergeInto(&found, answer.rows->partitions[0]);
+    merged.push_back(answer.rows->partitions.empty() ? nullptr : answer.rows->partitions.data());
+    if (merged.back() != nullptr) data::MergeInto(&found, *merged.back());
   }
+  if (!ShowsWhichRowsLive(deciding.read, merged, found, first / 1'000'000) &&
+      !faults.Has("reduced_rows_trusted"))
+    return absl::OutOfRangeError("only whole rows show which are live");
   data::ExpirePartition(&found, deciding.read.now_seconds);
   return found;
 }
@@ -213,8 +222,8 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
                shard_.time.source.LatestBallot(deciding.place.table, deciding.place.key.token));
   THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot,
                              co_await NextBallot(deciding, latest + FastBallotOffset(rows->plan)));
-  absl::StatusOr<data::Partition> found = MergeRows(deciding, own);
   const data::Timestamp first = FirstTimestampOf(deciding, ballot);
+  absl::StatusOr<data::Partition> found = MergeRows(deciding, own, first, shard_.options.faults);
   // One replica's rows do not justify "not applied", or an error.
   const auto write = MakeWrite(deciding, found, first);
   if (!write.ok() || *write == nullptr) co_return std::nullopt;
@@ -344,7 +353,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
         before.insert(before.end(), answer.applied.begin(), answer.applied.end());
       deciding.repeated(std::move(before));
     }
-    absl::StatusOr<data::Partition> found = MergeRows(deciding, round->granted());
+    absl::StatusOr<data::Partition> found = MergeRows(deciding, round->granted(), first, faults);
     const auto write = MakeWrite(deciding, found, first);
     if (!write.ok() || *write == nullptr) {
       const bool quiet = doubts.empty() && co_await MaySkipAccept(*round, standing, *written);

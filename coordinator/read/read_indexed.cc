@@ -198,7 +198,10 @@ class IndexedRead {
                               .reversed = command_.reversed,
                               .now_seconds = command_.now_seconds};
     if (command_.reversed && !part.whole) std::ranges::reverse(command.slices);
-    if (!is_near()) command.columns = command_.columns;
+    if (!is_near()) {
+      command.columns = command_.columns;
+      command.elements = command_.elements;
+    }
     // Rows that were found one by one are all wanted.
     if (part.whole && !is_near()) {
       command.row_limit = command_.row_limit - rows_;

@@ -200,6 +200,7 @@ class ViewRead {
           reads.emplace_back(pointers_[i].ReadOfRow(*view_, command_.now_seconds)).command;
       read.bytes_max = command_.bytes_max;
       read.columns = columns;
+      read.elements = command_.elements;
     }
     ReadPages pages;
     if (const size_t count = reads.size(); count > 0) {

@@ -58,6 +58,15 @@ bool BoundCondition::Holds(const RowView& view) const {
   return HoldsOf(value) != negated_;
 }
 
+void BoundCondition::AddNeeds(CellNeeds* needs) const {
+  const data::DataType& type = column_->column->type;
+  if (element_.has_value() && column_->multi_cell && type.id() == TypeId::kMap) {
+    needs->AddElements(column_->index, type, *element_, *element_);
+  } else {
+    needs->AddColumn(column_->index);
+  }
+}
+
 bool BoundCondition::HoldsOf(std::optional<std::string_view> value) const {
   return std::ranges::any_of(values_, [&](const data::Value& wanted) {
     if (!value || !wanted) {

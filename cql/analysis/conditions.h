@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cql/analysis/cell_needs.h"
 #include "cql/analysis/operand.h"
 #include "cql/analysis/row_view.h"
 #include "cql/ast.h"
@@ -30,6 +31,7 @@ namespace tholos::cql {
 class BoundCondition {
  public:
   bool Holds(const RowView& view) const;
+  void AddNeeds(CellNeeds* needs) const;
   bool is_static() const { return column_->kind == data::ColumnKind::kStatic; }
 
  private:

@@ -1,7 +1,9 @@
 // What bind markers are called, and which type they have: as in Cassandra 5, for drivers bind by the
 // names.
+#include <algorithm>
 #include <string>
 
+#include "absl/strings/str_replace.h"
 #include "base/strings.h"
 #include "cql/testing/memory_node.h"
 #include "gtest/gtest.h"
@@ -95,6 +97,28 @@ TEST_F(Markers, OfOneColumnInParenthesesTakeTuples) {
   EXPECT_EQ(
       rows("SELECT * FROM t WHERE k = 1 AND (c) IN ?", std::string({0, 0, 0, 1, 0, 0, 0, 8}) + two),
       1u);
+}
+
+TEST_F(Markers, SelectWhatALiteralSelects) {
+  for (int i = 1; i <= 3; ++i)
+    node_.Run(base::StrCat("UPDATE t USING TIMESTAMP ", i, " AND TTL ", 1000 * i, " SET m['", i,
+                           "'] = ", i, " WHERE k = 1 AND c = 1 AND d = 'x'"));
+  const auto rows = [&](const std::string& selector, size_t markers) {
+    QueryOptions options;
+    for (size_t i = 0; i < markers; ++i) options.values.emplace_back().value = "2";
+    const auto result =
+        node_.Execute(base::StrCat("SELECT ", selector, ", m FROM t"), std::move(options));
+    EXPECT_TRUE(result.ok()) << selector << ": " << result.status();
+    return result.ok() ? std::get<RowsResult>(result->result).rows : "";
+  };
+  for (const std::string part :
+       {"m[?]", "m[?..?]", "m[?..]", "m[..?]", "m[(text) ?]", "m[blob_as_text(text_as_blob(?))]"}) {
+    for (const std::string& selector :
+         {part, "writetime(" + part + ")", "maxwritetime(" + part + ")", "ttl(" + part + ")"})
+      EXPECT_EQ(rows(selector, std::ranges::count(part, '?')),
+                rows(absl::StrReplaceAll(selector, {{"?", "'2'"}}), 0))
+          << selector;
+  }
 }
 
 }  // namespace

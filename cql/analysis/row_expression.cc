@@ -34,6 +34,7 @@ class OperandExpression final : public RowExpression {
   MaybeValue Evaluate(Evaluation& evaluation) const override {
     return evaluation.operands[number_];
   }
+  std::optional<size_t> operand() const override { return number_; }
 
  private:
   const size_t number_;

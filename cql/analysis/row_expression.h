@@ -29,6 +29,8 @@ class RowExpression {
  public:
   virtual ~RowExpression() = default;
   virtual absl::StatusOr<data::Value> Evaluate(Evaluation& evaluation) const = 0;
+  // Its number, if it is just an operand.
+  virtual std::optional<size_t> operand() const { return std::nullopt; }
 };
 using RowExpressionPtr = std::shared_ptr<const RowExpression>;
 

@@ -1,7 +1,7 @@
 #include "cql/analysis/selection.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -67,11 +67,16 @@ absl::StatusOr<Selection> Selection::Analyze(const SelectStatement& statement,
   selection.operands_ = analysis.TakeOperands();
   selection.aggregates_ = analysis.TakeAggregates();
   selection.columns_ = analysis.columns();
-  std::set<data::ColumnId> ids;
+  selection.element_uses_ = analysis.TakeElementUses();
+  std::map<data::ColumnId, size_t> whole_uses;
   for (const ColumnRef& column : selection.columns_) {
-    if (!column.column->is_key()) ids.insert(column.index);
+    if (!column.column->is_key()) ++whole_uses[column.index];
   }
-  selection.cell_columns_.assign(ids.begin(), ids.end());
+  for (const ElementUse& use : selection.element_uses_) --whole_uses[use.column.index];
+  for (const auto& [id, uses] : whole_uses) {
+    selection.cell_columns_.push_back(id);
+    if (uses > 0) selection.whole_columns_.push_back(id);
+  }
   return selection;
 }
 
@@ -123,6 +128,16 @@ absl::StatusOr<Evaluation> Selection::Bind(Request& request) const {
     evaluation.operands.push_back(std::move(argument.value));
   }
   return evaluation;
+}
+
+void Selection::AddNeeds(const Evaluation& evaluation, CellNeeds* needs) const {
+  const auto key = [&evaluation](std::optional<size_t> operand) -> std::optional<std::string_view> {
+    if (!operand.has_value()) return std::nullopt;
+    return evaluation.operands[*operand];
+  };
+  for (const data::ColumnId id : whole_columns_) needs->AddColumn(id);
+  for (const ElementUse& use : element_uses_)
+    needs->AddElements(use.column.index, use.column.column->type, key(use.from), key(use.to));
 }
 
 absl::Status Selection::AppendRow(Evaluation& evaluation, RowsResult* out) const {

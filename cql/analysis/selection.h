@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cql/analysis/cell_needs.h"
 #include "cql/analysis/selector_analysis.h"
 #include "cql/ast.h"
 
@@ -40,6 +41,7 @@ class Selection {
 
   // For one execution: takes the markers' values from the request.
   absl::StatusOr<Evaluation> Bind(Request& request) const;
+  void AddNeeds(const Evaluation& evaluation, CellNeeds* needs) const;
   // Appends the row of evaluation.view. kInvalid if a function fails.
   absl::Status AppendRow(Evaluation& evaluation, RowsResult* out) const;
 
@@ -60,6 +62,9 @@ class Selection {
   std::vector<AggregateCall> aggregates_;
   std::vector<ColumnRef> columns_;
   std::vector<data::ColumnId> cell_columns_;
+  // These two divide them by whether some use needs the whole column.
+  std::vector<data::ColumnId> whole_columns_;
+  std::vector<ElementUse> element_uses_;
 };
 
 // One group of rows on its way to one row of the result. Columns beside aggregates are those of the

@@ -288,13 +288,14 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfTypeHint(const TypeHint& hint) {
 SelectorAnalysis::Drafted SelectorAnalysis::OfPath(const Path& path) {
   THOLOS_ASSIGN_OR_RETURN(Draft draft, Drafting(path.base[0]));
   THOLOS_ASSIGN_OR_RETURN(AnalyzedSelector base, Finish(std::move(draft), nullptr));
-  for (const PathStep& step : path.steps) THOLOS_RETURN_IF_ERROR(ApplyStep(step, &base));
+  for (const PathStep& step : path.steps) THOLOS_RETURN_IF_ERROR(ApplyStep(step, &base).status());
   return Draft{nullptr, std::move(base)};
 }
 
-absl::Status SelectorAnalysis::ApplyStep(const PathStep& step, AnalyzedSelector* base) {
+absl::StatusOr<SelectorAnalysis::StepKeys> SelectorAnalysis::ApplyStep(const PathStep& step,
+                                                                       AnalyzedSelector* base) {
   const DataType type = base->type;
-  base->column.reset();
+  const std::optional<ColumnRef> column = std::exchange(base->column, std::nullopt);
   if (step.kind == PathStep::Kind::kField) {
     if (type.id() != TypeId::kUdt) {
       return ErrorAt(step.position, "Invalid field selection: ", base->name, " of type ",
@@ -308,7 +309,7 @@ absl::Status SelectorAnalysis::ApplyStep(const PathStep& step, AnalyzedSelector*
     base->expression = MakeField(base->expression, type, *field);
     base->type = type.arguments()[*field];
     base->name = base::StrCat(base->name, ".", step.field.name);
-    return absl::OkStatus();
+    return StepKeys();
   }
   const bool element = step.kind == PathStep::Kind::kElement;
   const std::string_view what = element ? "Element" : "Slice";
@@ -328,14 +329,21 @@ absl::Status SelectorAnalysis::ApplyStep(const PathStep& step, AnalyzedSelector*
   if (step.to) {
     THOLOS_ASSIGN_OR_RETURN(to, BuildKey(*step.to, type, base->name));
   }
+  if (column.has_value() && column->multi_cell) {
+    // A key that is computed for each row bounds nothing.
+    const auto operand = [](const RowExpressionPtr& key) {
+      return key ? key->operand() : std::nullopt;
+    };
+    element_uses_.push_back({*column, operand(from), operand(element ? from : to)});
+  }
   base->name += ColumnNameOf(step);
   if (element) {
-    base->expression = MakeElement(base->expression, type, std::move(from));
+    base->expression = MakeElement(base->expression, type, from);
     base->type = type.arguments().back();
   } else {
-    base->expression = MakeSlice(base->expression, type, std::move(from), std::move(to));
+    base->expression = MakeSlice(base->expression, type, from, to);
   }
-  return absl::OkStatus();
+  return StepKeys{std::move(from), std::move(to)};
 }
 
 // writetime(c), ttl(m['k']), ...
@@ -355,15 +363,16 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfCellProperty(const FunctionCall& c
   CellSelector selector;
   selector.property = property;
   selector.column = ColumnRef::Of(table_, *column);
-  columns_.push_back(selector.column);
-  if (path != nullptr) {
+  if (path == nullptr) {
+    columns_.push_back(selector.column);
+  } else {
     const bool one_of_cells = selector.column.multi_cell && path->steps.size() == 1;
     // A frozen value is one cell: that of each field and element that it has.
     if (!selector.column.multi_cell && path->steps.size() == 1 &&
         (path->steps[0].kind == PathStep::Kind::kField ||
          path->steps[0].kind == PathStep::Kind::kElement)) {
       AnalyzedSelector base = Column(*column);
-      THOLOS_RETURN_IF_ERROR(ApplyStep(path->steps[0], &base));
+      THOLOS_RETURN_IF_ERROR(ApplyStep(path->steps[0], &base).status());
       selector.part_of_frozen = std::move(base.expression);
     } else if (!one_of_cells) {
       return ErrorAt(call.position, "Cannot use selection function ", function, " on a part of ",
@@ -382,24 +391,15 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfCellProperty(const FunctionCall& c
 
 absl::Status SelectorAnalysis::CellPath(const PathStep& step, CellSelector* selector) {
   AnalyzedSelector base = Column(*selector->column.column);
-  // Checks the step.
-  THOLOS_RETURN_IF_ERROR(ApplyStep(step, &base));
-  const DataType& type = selector->column.column->type;
+  THOLOS_ASSIGN_OR_RETURN(StepKeys keys, ApplyStep(step, &base));
   if (step.kind == PathStep::Kind::kField) {
-    selector->field = type.user_type().FindField(step.field.name);
-    return absl::OkStatus();
-  }
-  const std::string& name = selector->column.column->name;
-  if (step.kind == PathStep::Kind::kElement) {
-    THOLOS_ASSIGN_OR_RETURN(selector->key, BuildKey(*step.from, type, name));
-    return absl::OkStatus();
-  }
-  selector->is_slice = true;
-  if (step.from) {
-    THOLOS_ASSIGN_OR_RETURN(selector->from, BuildKey(*step.from, type, name));
-  }
-  if (step.to) {
-    THOLOS_ASSIGN_OR_RETURN(selector->to, BuildKey(*step.to, type, name));
+    selector->field = selector->column.column->type.user_type().FindField(step.field.name);
+  } else if (step.kind == PathStep::Kind::kElement) {
+    selector->key = std::move(keys.from);
+  } else {
+    selector->is_slice = true;
+    selector->from = std::move(keys.from);
+    selector->to = std::move(keys.to);
   }
   return absl::OkStatus();
 }
@@ -490,11 +490,13 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfLiteral(const Term& term) {
 
 absl::StatusOr<RowExpressionPtr> SelectorAnalysis::BuildPart(const Term& term,
                                                              const DataType& type) {
+  const size_t operands = operands_.size();
   Drafted drafted = Drafting(term);
   const bool fits = drafted.ok() && (drafted->pending != nullptr ||
                                      ProbeOf(*drafted).MatchWith(type) != Match::kNone);
   // A call without columns can take its overload from `type`.
   if (!fits) {
+    operands_.resize(operands);  // The draft's would take the values of its markers.
     if (auto operand = OperandOf(term, type); operand.ok()) return operand;
   }
   THOLOS_ASSIGN_OR_RETURN(Draft draft, std::move(drafted));

@@ -24,6 +24,13 @@ struct AggregateCall {
   std::optional<ColumnRef> column;  // If the only argument is just this column.
 };
 
+// A use of a set or map that needs only the elements between two keys.
+struct ElementUse {
+  ColumnRef column;
+  std::optional<size_t> from;  // The number of an operand. Nothing: there is no bound.
+  std::optional<size_t> to;
+};
+
 struct AnalyzedSelector {
   RowExpressionPtr expression;
   data::DataType type;
@@ -45,6 +52,8 @@ class SelectorAnalysis {
   std::vector<AggregateCall> TakeAggregates() { return std::move(aggregates_); }
   // Columns that are read, in the order of their first use.
   const std::vector<ColumnRef>& columns() const { return columns_; }
+  // Each stands for one of the uses in columns().
+  std::vector<ElementUse> TakeElementUses() { return std::move(element_uses_); }
 
  private:
   // A selector that may still wait for a type from outside (then `pending`).
@@ -66,7 +75,12 @@ class SelectorAnalysis {
   Drafted OfArithmetic(const Arithmetic& arithmetic);
   Drafted OfNegation(const Negation& negation);
   Drafted OfPath(const Path& path);
-  absl::Status ApplyStep(const PathStep& step, AnalyzedSelector* base);
+  // A term is built only once, because a marker's value can be taken only once.
+  struct StepKeys {
+    RowExpressionPtr from;  // or the element's
+    RowExpressionPtr to;
+  };
+  absl::StatusOr<StepKeys> ApplyStep(const PathStep& step, AnalyzedSelector* base);
   Drafted OfTuple(const Term& term, const TupleLiteral& tuple);
   // A list, set, map or tuple literal: pending unless a part has a type.
   Drafted OfLiteral(const Term& term);
@@ -86,6 +100,7 @@ class SelectorAnalysis {
   std::vector<Operand> operands_;
   std::vector<AggregateCall> aggregates_;
   std::vector<ColumnRef> columns_;
+  std::vector<ElementUse> element_uses_;
   std::string marker_name_ = "[selection]";  // of markers that have none of their own
   int literal_depth_ = 0;  // collection literals of columns inside each other, up to here
 };

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cql/analysis/cell_needs.h"
 #include "cql/analysis/operand.h"
 #include "cql/ast.h"
 #include "cql/functions/function.h"
@@ -111,6 +112,9 @@ class BoundOperation {
 
   // Adds to the row, in no order. A list is found as it was read and as the operations before this one left it.
   absl::Status AddTo(const RowUnderWay& row) const;
+
+  // Adds the cells that it may read or overwrite.
+  void AddNeeds(CellNeeds* needs) const;
 
   // Bind and AddTo in one, for those of `operations` that are static, or for the others.
   static absl::Status BindAndAdd(const std::vector<ColumnOperation>& operations, bool is_static,

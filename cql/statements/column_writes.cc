@@ -258,6 +258,28 @@ absl::Status BoundOperation::AddTo(const RowUnderWay& row) const {
   return absl::OkStatus();
 }
 
+void BoundOperation::AddNeeds(CellNeeds* needs) const {
+  const data::DataType& type = operation_->type;
+  const OperationKind kind = operation_->kind;
+  const bool has_keys =
+      type.multi_cell() && (type.id() == TypeId::kSet || type.id() == TypeId::kMap);
+  const auto add = [&](std::string_view key) {
+    needs->AddElements(operation_->column, type, key, key);
+  };
+  if (has_keys && (kind == OperationKind::kSetElement || kind == OperationKind::kDeleteElement) &&
+      key_.value) {
+    add(*key_.value);
+  } else if (has_keys && (kind == OperationKind::kAppend || kind == OperationKind::kRemove) &&
+             value_.value) {
+    const bool has_values = type.id() == TypeId::kMap && kind == OperationKind::kAppend;
+    const std::vector<std::string_view> parts = data::ElementsOf(
+        has_values ? type : data::DataType::Set(type.arguments()[0], false), *value_.value);
+    for (size_t i = 0; i < parts.size(); i += has_values ? 2 : 1) add(parts[i]);
+  } else {
+    needs->AddColumn(operation_->column);
+  }
+}
+
 // Null adds nothing.
 void BoundOperation::AddElements(const RowUnderWay& row) const {
   if (!value_.value) return;

@@ -116,7 +116,30 @@ data::ReadCommand ConditionalWrite::Command(const Request& request) const {
   command.row_limit = static_cast<uint32_t>(std::max<size_t>(1, rows.size()));
   command.bytes_limit = std::numeric_limits<uint64_t>::max();
   command.now_seconds = request.wall_seconds();
+  if (std::optional<CellNeeds> needs = Needs())
+    std::move(*needs).MoveInto(plan.table(), *request.state, &command.columns, &command.elements);
   return command;
+}
+
+std::optional<CellNeeds> ConditionalWrite::Needs() const {
+  CellNeeds needs;
+  for (const auto& [plan, bound] : statements_) {
+    const bool deletes_rows = plan->rows() == WritePlan::Rows::kDeleted ||
+                              plan->rows() == WritePlan::Rows::kRange ||
+                              plan->rows() == WritePlan::Rows::kPartition;
+    // An answer about existence shows all columns. After IF EXISTS alone, no row is left to have them but the static one.
+    const ConditionKind kind = plan->conditions().kind;
+    const bool shows_all = kind == ConditionKind::kNotExists ||
+                           (kind == ConditionKind::kExists &&
+                            (statements_.size() > 1 ||
+                             std::ranges::any_of(bound.operations, &BoundOperation::is_static)));
+    if (deletes_rows || shows_all || plan->constraints().has_required_columns())
+      return std::nullopt;
+    for (const BoundOperation& operation : bound.operations) operation.AddNeeds(&needs);
+  }
+  for (const auto& [row, conditions] : conditions_)
+    for (const BoundCondition& condition : conditions.columns) condition.AddNeeds(&needs);
+  return needs;
 }
 
 std::vector<data::Slice> ConditionalWrite::WrittenRows() const {

@@ -48,6 +48,8 @@ class ConditionalWrite {
   absl::Status AddTo(std::optional<std::string> row, Conditions::Kind kind,
                      std::optional<BoundCondition> condition);
   data::ReadCommand Command(const Request& request) const;
+  // Nothing: the statements or their answer need whole rows.
+  std::optional<CellNeeds> Needs() const;
   std::vector<data::Slice> WrittenRows() const;
   base::Task<void> FindFirstRow(Request& request);
   bool Hold(const data::Partition& found, int64_t now_seconds) const;

@@ -66,6 +66,7 @@ data::ReadCommand RowReader::NextCommand(size_t ahead) const {
   command.after = state_.after;
   command.now_seconds = request_.wall_seconds();
   command.columns = options_.columns;
+  command.elements = options_.elements;
   command.row_limit = row_limit_;
   if (ReadsIsolated()) command.bytes_limit = std::max(options_.first_bytes, raised_.bytes);
   command.per_partition_limit = PartitionLimit();

@@ -76,6 +76,7 @@ struct RowReaderOptions {
   bool counts_rows = true;
   // If set, the taker and the filters use no other static or regular column, and replicas need not send their values.
   std::optional<data::ReadCommand::Columns> columns;
+  std::vector<data::ElementSlice> elements;  // ReadCommand::elements
   // The taker also accepts RowView::cells instead of RowView::row. There must be no filter.
   bool takes_encoded_rows = false;
   // If set, the taker appends its rows here, and the reader reserves memory for each page.

@@ -276,23 +276,19 @@ absl::StatusOr<bool> SelectPlan::SetReaderOptions(Request& request,
 
 void SelectPlan::PlanColumns(Reading& reading) const {
   const Request& request = reading.request;
-  const std::vector<data::ColumnId>& selected = spec_.selection.cell_columns();
-  const size_t all = spec_.table->columns.size() - spec_.table->partition_key_size() -
-                     spec_.table->clustering_size();
   // A serial read needs the newest timestamp of whole rows.
-  if (selected.size() == all || request.newest_read.has_value() || HasOwnReader(*spec_.table))
-    return;
+  if (spec_.all_columns || request.newest_read.has_value() || HasOwnReader(*spec_.table)) return;
   RowReaderOptions& options = reading.reader.options();
-  data::ReadCommand::Columns columns(selected.begin(), selected.end());
-  const auto add = [&columns](const std::vector<ColumnRef>& used) {
+  CellNeeds needs;
+  spec_.selection.AddNeeds(reading.evaluation, &needs);
+  const auto add = [&needs](const std::vector<ColumnRef>& used) {
     for (const ColumnRef& column : used)
-      if (!column.column->is_key()) columns.push_back(column.index);
+      if (!column.column->is_key()) needs.AddColumn(column.index);
   };
   if (spec_.grouping) add(spec_.grouping->value_columns());
-  for (const BoundFilter& filter : options.filters) add(filter.columns);
-  std::ranges::sort(columns);
-  columns.erase(std::ranges::unique(columns).begin(), columns.end());
-  if (columns.size() < all) options.columns = std::move(columns);
+  if (!request.services->faults.Has("filtered_elements_unread"))
+    for (const BoundFilter& filter : options.filters) add(filter.columns);
+  std::move(needs).MoveInto(*spec_.table, *request.state, &options.columns, &options.elements);
 }
 
 const Projection* SelectPlan::PlanProjection(Reading& reading) const {

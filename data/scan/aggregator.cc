@@ -240,7 +240,7 @@ ScanAggregator::Partials* ScanAggregator::FindValueGroup() {
 bool ScanAggregator::CollectEncoded(std::string_view clustering, std::string_view body,
                                     const Deletion& covering) {
   if ((body[0] & kPaths) != 0 &&
-      KeepColumns(command_.projection, command_.now_seconds, body, &reduced_))
+      KeepColumns({command_.projection}, command_.now_seconds, body, &reduced_))
     body = reduced_;
   base::Reader in(body);
   if (!DecodeRowBody(&in, &decoded_).ok() || !in.AtEnd()) return false;

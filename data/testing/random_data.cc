@@ -389,6 +389,20 @@ Row RandomRow(base::RandomStream& random, std::string clustering, const Partitio
   return row;
 }
 
+std::vector<ElementSlice> RandomElements(base::RandomStream& random) {
+  const auto path = [&random] {
+    const auto letter = static_cast<char>('a' + random.Below(4));
+    return std::string(random.Below(3), letter);
+  };
+  std::vector<ElementSlice> slices;
+  for (uint64_t left = random.Chance(0.4) ? 0 : random.Below(6); left > 0; --left) {
+    const std::string lower = path();
+    slices.push_back({1 + (2 * static_cast<ColumnId>(random.Below(2))),
+                      {lower, random.Chance(0.5) ? Behind(lower) : path()}});
+  }
+  return Normalized(std::move(slices));
+}
+
 Partition RandomPartition(base::RandomStream& random, const std::string& key,
                           const PartitionShape& shape) {
   Partition partition{.key = DecoratedKey::Of(key), .deletion = RandomDeletion(random, shape, 0.2)};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "data/element_slice.h"
 #include "data/partition.h"
 
 namespace tholos::data {
@@ -51,6 +52,8 @@ Partition RandomPartition(base::RandomStream& random, const std::string& key,
 std::vector<RangeTombstone> RandomRanges(base::RandomStream& random,
                                          const std::function<std::string()>& bound,
                                          const PartitionShape& shape = {});
+// Normalized slices of the collections of RandomRow. Often there are none.
+std::vector<ElementSlice> RandomElements(base::RandomStream& random);
 // A moment among those that RandomPartition uses.
 int64_t RandomSeconds(base::RandomStream& random, const PartitionShape& shape = {});
 

@@ -6,6 +6,7 @@
 #include "base/async/when_all.h"
 #include "base/costly_check.h"
 #include "base/status_macros.h"
+#include "sstable/partition_marks.h"
 #include "sstable/table_source.h"
 #include "storage/read/cursor_memory.h"
 #include "storage/read/merged_rows.h"
@@ -53,13 +54,14 @@ void MergedRows::AddPartitionOf(const TableView& view) {
   AddMemtables(view, MemtableReader::kOwner);
   for (const SortedRun& run : view.runs) {
     const auto piece = FirstPieceFrom(run, key.token);
-    if (piece == run.end() || piece->tokens.first > key.token || !IsNeeded(*piece->file)) continue;
-    const auto& bounds = piece->file->table->metadata().statistics.bounds;
-    if (bounds.has_value() && bounds->keys.has_value() &&
-        (!bounds->has_headers || options_.faults.Has("needed_file_skipped"))) {
-      if (!IsPassed(*bounds->keys, selection_)) unopened_.push_back({piece->file, &*bounds->keys});
-    } else {
-      OpenIfItHasTheKey(*piece->file);
+    if (piece == run.end() || piece->tokens.first > key.token) continue;
+    const auto [is_always_needed, keys] = sstable::ExtentOf(*piece->file->table, key, filter_hash_);
+    if (is_always_needed) {
+      if (!options_.faults.Has("needed_file_skipped") || IsNeeded(*piece->file))
+        OpenIfItHasTheKey(*piece->file);
+    } else if (keys != nullptr && sstable::Overlaps(*keys, selection_.slices) &&
+               !IsPassed(*keys, selection_)) {
+      unopened_.push_back({piece->file, keys});
     }
   }
   std::ranges::make_heap(unopened_, std::bind_front(&MergedRows::OpensLater, this));

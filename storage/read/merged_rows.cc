@@ -9,6 +9,7 @@
 
 #include "base/costly_check.h"
 #include "data/codec.h"
+#include "data/encoded_row.h"
 #include "data/mutation_view.h"
 
 namespace tholos::storage {
@@ -231,6 +232,7 @@ inline Step MergedRows::TakeRow() {
 // A row that was overwritten as a whole needs no decoding.
 Step MergedRows::TakeVersions() {
   while (HasSameItem(0)) moving_.push_back(PopItem());
+  if (options_.reduces_for != nullptr && TakeReduced()) return Step::kRow;
   data::RowView newest = ViewOfBody(body_);
   for (const Input* input : std::span(moving_).subspan(1)) {
     const data::RowView other = ViewOfBody(input->cursor->body());
@@ -247,6 +249,37 @@ Step MergedRows::TakeVersions() {
     return TakeDecoded(moving_);
   body_ = newest.body;
   return Step::kRow;
+}
+
+// Merges only the needed cells of large versions. False: the row needs a witness, which only the whole versions have.
+bool MergedRows::TakeReduced() {
+  constexpr size_t kLargeBodyBytes = 1024;
+  if (std::ranges::none_of(moving_, [](const Input* input) {
+        return input->cursor->body().size() >= kLargeBodyBytes;
+      }))
+    return false;
+  const data::ReadCommand& command = *options_.reduces_for;
+  if (!command.columns.has_value()) return false;
+  const data::NeededCells needed{*command.columns, command.elements};
+  data::Row merged;
+  for (const Input* input : moving_) {
+    const std::string_view body = input->cursor->body();
+    base::Reader in(data::KeepColumns(needed, command.now_seconds, body, &merged_body_).has_value()
+                        ? std::string_view(merged_body_)
+                        : body);
+    data::Row version;
+    if (!data::DecodeRowBody(&in, &version).ok() || !in.AtEnd()) return false;
+    data::MergeInto(&merged, std::move(version));
+  }
+  data::ApplyDeletion(&merged, covering_);
+  dropped_.RemoveFrom(&merged);
+  std::erase_if(merged.cells,
+                [&needed](const data::Cell& cell) { return !needed.Has(cell.column, cell.path); });
+  if (!merged.LiveAt(command.now_seconds)) return false;
+  merged_body_.clear();
+  data::EncodeRowBody(merged, &merged_body_);
+  body_ = merged_body_;
+  return true;
 }
 
 Step MergedRows::TakeDecoded(std::span<Input* const> versions) {

@@ -12,8 +12,8 @@
 //   window 2             [p q r]
 //   window 1     [a b c]
 //
-// Files with partition tombstones or static rows, and files without bounds, are exempt from 2 and from the second half of 1. The
-// output depends on the data alone, and not on which files were skipped.
+// A file that may have a tombstone or a static row of the partition (sstable/partition_marks.h), and a file without bounds, is exempt
+// from 2 and from the second half of 1. The output depends on the data alone, and not on which files were skipped.
 #pragma once
 
 #include <cstdint>
@@ -46,6 +46,9 @@ class MergedRows {
     uint64_t read_ahead_bytes = kSharedReadAheadBytes;  // of a range, for all files together
     // A static row that needs no merge is given by static_body(), and not by partition().
     bool keeps_static_rows_encoded = false;
+    // If set, a row may lack cells that this command does not need, as long as data::KeepColumns makes the same of it. It names
+    // columns, and outlives the merge.
+    const data::ReadCommand* reduces_for = nullptr;
   };
   // `selection` outlives it.
   MergedRows(const data::Selection& selection, data::DroppedCells dropped, const Options& options);
@@ -127,6 +130,7 @@ class MergedRows {
   data::Step TakeChange();
   data::Step TakeRow();
   data::Step TakeVersions();
+  bool TakeReduced();
   data::Step TakeDecoded(std::span<Input* const> versions);
 
   const data::Selection& selection_;

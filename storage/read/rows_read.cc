@@ -14,8 +14,12 @@ namespace {
 constexpr uint64_t kBytesBetweenChecks = 64 << 10;
 constexpr uint64_t kStepBytes = 256;
 
-MergedRows::Options MergeOptionsFor(const data::ReadCommand& command, MergedRows::Options options) {
+MergedRows::Options MergeOptionsFor(const data::ReadCommand& command,
+                                    const RowsRead::Options& read) {
+  MergedRows::Options options = read.merge;
   options.keeps_static_rows_encoded = command.columns.has_value();
+  // Where there are several rows, the bytes that were left out decide where the result ends.
+  if (read.is_one_row && command.columns.has_value()) options.reduces_for = &command;
   return options;
 }
 
@@ -26,7 +30,7 @@ RowsRead::RowsRead(const data::ReadCommand& command, data::DroppedCells dropped,
     : options_(options),
       command_(command),
       selection_(data::Selection::Of(command)),
-      rows_(selection_, std::move(dropped), MergeOptionsFor(command, options.merge)),
+      rows_(selection_, std::move(dropped), MergeOptionsFor(command, options)),
       writer_(command, options.is_one_row) {}
 
 inline bool RowsRead::IsTurnOver() {

@@ -23,10 +23,12 @@ class Layers {
   explicit Layers(uint64_t seed) : world_(seed), random_(seed) {}
   base::RandomStream& random() { return random_; }
 
-  void AddFile(const std::vector<Partition>& partitions, bool with_bounds = true) {
+  void AddFile(const std::vector<Partition>& partitions, bool with_bounds = true,
+               bool with_marks = true) {
     const uint64_t generation = files_.size() + 1;
     sstable::WriterOptions options = sstable::TinyBlocks(generation, random_);
     options.clustering_bounds = with_bounds;
+    options.partition_marks = with_marks;
     ASSERT_TRUE(world_.Run(sstable::WriteTable(world_.files(), options, partitions)).ok());
     const auto report = world_.Run(sstable::VerifyTable(world_.files(), sstable::kTestDirectory,
                                                         generation, sstable::TestTable()));
@@ -76,6 +78,7 @@ class Layers {
 
   data::DroppedCells dropped;
   base::SeededBugs faults;
+  bool is_one_row = false;
   size_t files_opened = 0;
   std::function<void()> after_first_turn;
 
@@ -93,7 +96,10 @@ class Layers {
     view->memtables.assign(memtables_.begin(), memtables_.end());
     std::optional<RangeView> range;
     RowsRead read(command, dropped,
-                  {.clock = world_.clock(), .turn_steps = turn_steps, .merge = {.faults = faults}});
+                  {.clock = world_.clock(),
+                   .turn_steps = turn_steps,
+                   .merge = {.faults = faults},
+                   .is_one_row = is_one_row});
     if (command.key.has_value()) {
       read.rows().AddPartitionOf(*view);
     } else {
@@ -186,6 +192,7 @@ data::ReadCommand RandomLayerCommand(base::RandomStream& random) {
     command.columns.emplace();
     for (data::ColumnId id = 0; id < 6; ++id)
       if (random.Chance(0.3)) command.columns->push_back(id);
+    command.elements = data::RandomElements(random);
   }
   return command;
 }
@@ -221,7 +228,7 @@ bool EqualsPlainMerging(uint64_t seed, base::SeededBugs faults = {}) {
   layers.faults = faults;
   if (random.Chance(0.2)) layers.dropped = WithoutColumnsOneAndTwo();
   for (uint64_t i = random.Below(7); i > 0; --i)
-    layers.AddFile(RandomLayer(random), random.Chance(0.9));
+    layers.AddFile(RandomLayer(random), random.Chance(0.9), /*with_marks=*/(seed + i) % 4 != 0);
   for (uint64_t i = random.Below(3); i > 0; --i) layers.AddMemtable(RandomLayer(random));
   for (int i = 0; i < 15; ++i) {
     data::ReadCommand command = RandomLayerCommand(random);
@@ -250,6 +257,37 @@ TEST(RowsRead, TheComparisonFindsASkippedFileThatWasNeeded) {
   EXPECT_LT(seed, 50U);
 }
 
+// Large versions of one row are reduced before they are merged.
+TEST(RowsRead, ReducedVersionsOfARowMergeLikeWholeOnes) {
+  const uint64_t first = base::sim::SeedFromEnvironment(1);
+  for (uint64_t seed = first; seed < first + 600; ++seed) {
+    Layers layers(seed);
+    base::RandomStream& random = layers.random();
+    layers.is_one_row = true;
+    if (random.Chance(0.2)) layers.dropped = WithoutColumnsOneAndTwo();
+    const data::DecoratedKey key = data::DecoratedKey::Of("k");
+    for (uint64_t left = 2 + random.Below(3); left > 0; --left) {
+      Partition version{.key = key, .rows = {data::RandomRow(random, "c", {.elements_max = 8})}};
+      for (data::Cell& cell : version.rows[0].cells)
+        if (!cell.tombstone) cell.value.append(400, 'x');
+      if (random.Chance(0.2)) version.deletion = {static_cast<data::Timestamp>(random.Below(5)), 1};
+      data::ApplyDeletions(&version);
+      if (version.IsEmpty()) continue;
+      left == 1 ? layers.AddMemtable({version}) : layers.AddFile({version});
+    }
+    for (int i = 0; i < 10; ++i) {
+      data::ReadCommand command{.key = key,
+                                .slices = {{"c", data::Behind("c")}},
+                                .now_seconds = data::RandomSeconds(random),
+                                .columns = data::ReadCommand::Columns(),
+                                .elements = data::RandomElements(random)};
+      for (data::ColumnId id = 0; id < 4; ++id)
+        if (random.Chance(0.4)) command.columns->push_back(id);
+      ASSERT_EQ(layers.Read(command).Decode(), layers.Expected(command)) << "THOLOS_SEED=" << seed;
+    }
+  }
+}
+
 std::string Hour(int hour) { return std::to_string(100'000 + hour); }
 
 Partition Hours(int first, int end, data::Timestamp timestamp) {
@@ -275,6 +313,30 @@ TEST(RowsRead, OpensOnlyTheWindowsThatItReaches) {
   EXPECT_EQ(files_for({.after = data::Position{key, Hour(490)}, .row_limit = 3}), 1U);
   EXPECT_EQ(files_for({.reversed = true, .after = data::Position{key, Hour(30)}, .row_limit = 3}),
             1U);
+}
+
+TEST(RowsRead, OpensNoFileForTheStaticRowsAndDeletionsOfOtherPartitions) {
+  const std::vector<Partition> others = {
+      {.key = data::DecoratedKey::Of("moved"),
+       .static_row = data::Row{.cells = {data::Cell::Value(2, 1, "roof")}}},
+      {.key = data::DecoratedKey::Of("removed"), .deletion = {1, 0}},
+      {.key = data::DecoratedKey::Of("trimmed"), .range_tombstones = {{{}, {1, 0}}}}};
+  for (const bool with_marks : {false, true}) {
+    Layers layers(1);
+    for (int day = 0; day < 30; ++day) {
+      std::vector<Partition> partitions = {Hours(24 * day, 24 * (day + 1), day + 2),
+                                           others[day % others.size()]};
+      // Its own tombstones and static rows count.
+      if (day == 10) partitions[0].static_row = others[0].static_row;
+      if (day == 20) partitions[0].range_tombstones = {{{Hour(0), Hour(51)}, {day, 0}}};
+      std::ranges::sort(partitions, {}, &Partition::key);
+      layers.AddFile(partitions, /*with_bounds=*/true, with_marks);
+    }
+    const data::ReadCommand command{.key = data::DecoratedKey::Of("sensor"),
+                                    .slices = {{Hour(50), Hour(53)}}};
+    EXPECT_EQ(layers.Read(command).Decode(), layers.Expected(command));
+    EXPECT_EQ(layers.files_opened, with_marks ? 3U : 30U);
+  }
 }
 
 TEST(RowsRead, SeeksPastWhatATombstoneCovers) {
