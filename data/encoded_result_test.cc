@@ -106,6 +106,30 @@ TEST(KeepColumns, KeepsTheElementsOfAnySliceAndNoOthers) {
   }
 }
 
+TEST(KeepColumns, StepsOverLongCollectionsAsTheDecodedFormDoes) {
+  base::RandomStream random(base::sim::SeedFromEnvironment());
+  for (int i = 0; i < 1000; ++i) {
+    Row row{.liveness = {.timestamp = 5}};
+    for (const ColumnId column : {1, 3}) {
+      for (int element = 0; element < 120; ++element) {
+        std::string path = {static_cast<char>('a' + (element / 30)),
+                            static_cast<char>('P' + (element % 30))};
+        if (random.Chance(0.05)) path.append(random.Below(200), 'x');
+        Cell usual = Cell::Value(column, 5,
+                                 std::string(random.Below(random.Chance(0.05) ? 200 : 4), '\x10'));
+        row.cells.push_back(
+            (random.Chance(0.05) ? RandomCell(random, column) : std::move(usual)).At(path));
+      }
+    }
+    const ReadCommand::Columns columns = SomeColumns(random);
+    const std::vector<ElementSlice> elements = RandomElements(random);
+    std::string kept = BodyOf(row);
+    const std::optional<size_t> left_out = KeepColumns({columns, elements}, 0, BodyOf(row), &kept);
+    ASSERT_EQ(KeepColumns({columns, elements}, 0, &row), left_out.value_or(0));
+    ASSERT_EQ(kept, BodyOf(row));
+  }
+}
+
 TEST(KeepColumns, TellsApartRowsThatAreLiveOnlyOnTheirOwn) {
   Row a{.cells = {Cell::Value(1, 5, "x"), Cell::Tombstone(2, 7, 0)}};
   Row b{.cells = {Cell::Tombstone(1, 6, 0), Cell::Value(2, 4, "y")}};

@@ -108,6 +108,7 @@ class RowWalk {
       if (header != usual) in_.Varint();
       skipped.path_bytes += path_.size();
       skipped.value_bytes += in_.Bytes().size();
+      if (path_.size() < 0x80) SkipLikeElements(skips, &skipped);
     }
     return skipped;
   }
@@ -191,6 +192,33 @@ class RowWalk {
              {in_.position() + 2, size}};
     in_.Skip(2 + size);
     return true;
+  }
+  // Passes short elements whose paths are as long as the last one. Knowing that length leaves one dependent load for each.
+  // The last one is not yet counted off cells_left_.
+  [[gnu::always_inline]] void SkipLikeElements(auto skips, Skipped* skipped) {
+    const size_t path_size = path_.size();
+    const size_t head_size = path_size + 3;
+    const char header = static_cast<char>(kPath | usual_flags());
+    const char* at = in_.position();
+    const char* const end = at + in_.remaining();
+    const char* last = path_.data();
+    uint64_t count = 0;
+    // No element here is longer than head_size + 0x7F.
+    for (; count + 1 < cells_left_ && static_cast<size_t>(end - at) >= head_size + 0x80; ++count) {
+      const auto size = static_cast<uint8_t>(at[head_size - 1]);
+      if (at[0] != header || static_cast<uint8_t>(at[1]) != path_size || size >= 0x80 ||
+          !skips(std::string_view(at + 2, path_size)))
+        break;
+      last = at + 2;
+      at += head_size + size;
+    }
+    const auto bytes = static_cast<size_t>(at - in_.position());
+    in_.Skip(bytes);
+    path_ = {last, path_size};
+    cells_left_ -= count;
+    skipped->cells += count;
+    skipped->path_bytes += count * path_size;
+    skipped->value_bytes += bytes - (count * head_size);
   }
   [[gnu::always_inline]] bool SkipUsualCellAmongPaths() {
     const char* const at = in_.position();

@@ -21,7 +21,7 @@ constexpr uint32_t kIndexedFetchRows = 200;
 // Fewer rows than these cost little beside the read itself.
 constexpr uint64_t kFewRows = 16;
 // A scan reads whole partitions, so up to this many rows an ordinary read is cheaper.
-constexpr uint32_t kRowsBeforeScan = 128;
+constexpr uint32_t kRowsBeforeScan = 256;
 constexpr size_t kSlicesAtATime = 4096;
 constexpr uint64_t kPartitionRowsGuess = 16;
 

@@ -9,7 +9,9 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "data/codec.h"
+#include "data/encoded_row.h"
 #include "sstable/entry.h"
+#include "sstable/header_value.h"
 #include "storage/read/pause.h"
 
 namespace tholos::storage {
@@ -32,6 +34,33 @@ inline bool StartsWithWords(std::string_view key, std::string_view prefix) {
 #pragma clang loop vectorize(disable) unroll(disable)
   for (size_t at = 0; at + 8 < prefix.size(); at += 8) difference |= differ(at);
   return difference == 0;
+}
+
+bool IsBareHeader(std::string_view value) {
+  return value == std::string_view(&sstable::kBareHeader, 1);
+}
+
+struct ReducedStaticRow {
+  data::Row row;
+  uint32_t deletions = 0;  // of the whole row
+};
+
+// What the command needs of a large static row. Nothing: the header has a tombstone or a dead cell, or is small or malformed, and
+// must be decoded.
+std::optional<ReducedStaticRow> ReduceStaticRow(std::string_view header,
+                                                const data::ScanCommand& command) {
+  constexpr size_t kLargeHeaderBytes = 128;
+  if (header.size() < kLargeHeaderBytes) return std::nullopt;
+  const absl::StatusOr<sstable::HeaderValue> parts = sstable::SplitHeader(header);
+  if (!parts.ok() || !parts->deletion.live()) return std::nullopt;
+  const data::RowFacts facts = data::InspectRow(parts->static_body, command.now_seconds);
+  std::string body;
+  if (facts.body_bytes != parts->static_body.size() || facts.dead_cells > 0 ||
+      !data::KeepColumns({command.projection}, command.now_seconds, parts->static_body, &body))
+    return std::nullopt;
+  ReducedStaticRow reduced{.deletions = facts.deletions};
+  if (!sstable::DecodeRow(body, &reduced.row).ok()) return std::nullopt;
+  return reduced;
 }
 
 }  // namespace
@@ -178,8 +207,40 @@ absl::Status ScanStep::TakeHeader(size_t inputs) {
     return absl::OkStatus();
   }
   header_ = {.key = *std::move(key)};
+  encoded_.clear();
+  if (!TryTakeReducedHeader(inputs)) THOLOS_RETURN_IF_ERROR(MergeHeaders(inputs));
+  if (std::exchange(has_range_deletions_, false))
+    for (Input& input : inputs_) input.range_deletion = {};
+  ended_deletion_ = {};
+  covering_ = header_.deletion;
+  result_.tombstones += covering_.live() ? 0 : 1;
+  if (!covering_.live()) purgeable_.Add(header_.key, covering_);
+  prefix_.assign(prefix).push_back(sstable::kRowKind);
+  Count('p', prefix, encoded_);
+  aggregator_.BeginPartition(header_.key, header_.static_row);
+  return absl::OkStatus();
+}
+
+// A header that only one input has is canonical, so it counts as it is encoded.
+bool ScanStep::TryTakeReducedHeader(size_t inputs) {
+  const ScanCursor* only = nullptr;
   for (size_t i = 0; i < inputs; ++i) {
-    if (inputs_[i].cursor->value() == std::string_view(&sstable::kBareHeader, 1)) continue;
+    if (!IsBareHeader(inputs_[i].cursor->value()) &&
+        std::exchange(only, inputs_[i].cursor) != nullptr)
+      return false;
+  }
+  if (only == nullptr || only->may_have_dropped_cells) return false;
+  std::optional<ReducedStaticRow> reduced = ReduceStaticRow(only->value(), command_);
+  if (!reduced.has_value()) return false;
+  header_.static_row = std::move(reduced->row);
+  result_.tombstones += reduced->deletions;
+  encoded_ = only->value();
+  return true;
+}
+
+absl::Status ScanStep::MergeHeaders(size_t inputs) {
+  for (size_t i = 0; i < inputs; ++i) {
+    if (IsBareHeader(inputs_[i].cursor->value())) continue;
     data::PartitionHeader one;
     const absl::Status decoded = sstable::DecodeHeader(inputs_[i].cursor->value(), &one);
     if (!decoded.ok()) return inputs_[i].cursor->Locate(decoded);
@@ -193,17 +254,7 @@ absl::Status ScanStep::TakeHeader(size_t inputs) {
     Expire(&*header_.static_row);
     if (header_.static_row->IsEmpty()) header_.static_row.reset();
   }
-  if (std::exchange(has_range_deletions_, false))
-    for (Input& input : inputs_) input.range_deletion = {};
-  ended_deletion_ = {};
-  covering_ = header_.deletion;
-  result_.tombstones += covering_.live() ? 0 : 1;
-  if (!covering_.live()) purgeable_.Add(header_.key, covering_);
-  prefix_.assign(prefix).push_back(sstable::kRowKind);
-  encoded_.clear();
   sstable::EncodeHeader(header_, &encoded_);
-  Count('p', prefix, encoded_);
-  aggregator_.BeginPartition(header_.key, header_.static_row);
   return absl::OkStatus();
 }
 

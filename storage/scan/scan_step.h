@@ -54,6 +54,9 @@ class ScanStep {
   void TakePlainRows();
   absl::Status TakeFirstEntry();
   absl::Status TakeHeader(size_t inputs);
+  // Either sets header_, and puts its whole encoding into encoded_.
+  bool TryTakeReducedHeader(size_t inputs);
+  absl::Status MergeHeaders(size_t inputs);
   absl::Status TakeDecodedRow(std::string_view clustering, size_t inputs);
   void UpdateCovering(std::string_view clustering);
   void EndPartition();

@@ -263,6 +263,33 @@ TEST(NamedCells, ARetryThatMeetsItsLevelWritesWholeRows) {
   EXPECT_THAT(ElementsAfterARetry("half_row_repeated"), testing::ElementsAre(0));
 }
 
+TEST(NamedCells, ScansAgreeWhetherOrNotTheyDecodeAStaticRow) {
+  CqlStory story(3, 3);
+  ASSERT_TRUE(
+      story.Start() &&
+      story.CreateTable(
+          "r", "k int, c int, v int, s bigint static, tags set<int> static, PRIMARY KEY (k, c)"));
+  const auto write = [&story](const std::string& statement) {
+    EXPECT_EQ(story.Run(0, statement, CqlStory::Level::kAll), absl::OkStatus());
+  };
+  for (int k = 0; k < 5; ++k)
+    write(base::StrCat("UPDATE t.r USING TTL ", k == 4 ? 1 : 0, " SET tags = ", SetOfNumbers(50),
+                       " WHERE k = ", k));
+  // Only this replica has two versions of some static rows.
+  story.cluster().FlushAndCompact(0, /*compact=*/false, [] {});
+  story.simulation().RunFor(absl::Seconds(2));
+  write("UPDATE t.r SET v = 1, s = 7 WHERE k = 0 AND c = 0");
+  write("UPDATE t.r SET tags = tags - {3} WHERE k = 2");
+  write("DELETE FROM t.r WHERE k = 3");
+  for (int n = 0; n < 3; ++n) {
+    EXPECT_THAT(story.Numbers(n, "SELECT count(*) FROM t.r"), testing::ElementsAre(3));
+    EXPECT_THAT(story.Numbers(n, "SELECT s FROM t.r WHERE v = 1 ALLOW FILTERING"),
+                testing::ElementsAre(7));
+    EXPECT_GT(story.cluster().Counter(n, "tholos_coordinator_scan_steps_total"), 0);
+    EXPECT_EQ(story.cluster().Counter(n, "tholos_coordinator_scan_fallbacks_total"), 0);
+  }
+}
+
 TEST(NamedCells, TenTimesTheElementsTransferNoMore) {
   CqlStory story(4, 2);
   ASSERT_TRUE(story.Start() &&
