@@ -11,10 +11,11 @@
 namespace tholos::node {
 namespace {
 
-class FirstStallLog final : public base::Log {
+// A busy machine can add stalls of other work.
+class StallLog final : public base::Log {
  public:
   void Write(base::Severity /*severity*/, std::string_view part, std::string_view line) override {
-    if (part != "stall" || written.HasBeenNotified()) return;
+    if (part != "stall" || !line.contains("verbose") || written.HasBeenNotified()) return;
     text = line;
     written.Notify();
   }
@@ -37,7 +38,7 @@ TEST(ShardUsage, CountsAndLogsAStallWithItsShardAndRole) {
   base::RealClock clock;
   const auto executor = base::RealExecutor::Start({.shards = 2, .background = 1}, clock);
   base::Metrics metrics;
-  FirstStallLog log;
+  StallLog log;
   const ShardUsage usage({*executor,
                           [](uint32_t work_class) -> std::string_view {
                             return work_class == 7 ? "verbose" : "other";
