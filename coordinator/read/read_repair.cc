@@ -79,6 +79,8 @@ class Repairing {
     if (outcome.ok()) {
       self->progress_.Answered(replica.group, replica.other_group);
     } else {
+      // The plan is out of date, and a replica that hangs would keep the read from a new one.
+      if (EpochOfRefusal(outcome) != 0) self->decided_.Set();
       TrySpare(self, replica.group);
       self->failed_.push_back({replica.node, outcome});
       self->progress_.Failed(outcome, replica.group, replica.other_group);
