@@ -252,6 +252,8 @@ class RemoteWatcher final : public Watcher {
   absl::StatusOr<ChangeBatch> Read() {
     if (reader_ == nullptr) THOLOS_RETURN_IF_ERROR(Connect());
     if (clock_.Now() >= learned_at_ + kTopologyInterval) {
+      // This call would connect the channel anew, and so hide a GOAWAY from the stream.
+      if (!link_.is_connected()) return absl::UnavailableError("the connection is closing");
       grpc::ClientContext context;
       context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(1));
       LearnNodes(&context).IgnoreError();  // The stream reports a failure of its node.
