@@ -110,10 +110,15 @@ class AnswerRoom : public NativeServer {
   }
   // Clients that ask for 96 MB each and read nothing of it.
   void AddGreedy(int count) {
+    // In one piece, because the server stops reading once an answer waits.
+    std::string queries;
+    for (int16_t stream = 0; stream < 32; ++stream)
+      cql::protocol::EncodeRequest(4, stream, 0, cql::protocol::QueryRequest{"large", {}},
+                                   &queries);
     for (int i = 0; i < count; ++i) {
       greedy_.push_back(std::make_unique<Client>(port_, 4));
       greedy_.back()->Start();
-      for (int j = 0; j < 32; ++j) greedy_.back()->Query("large", static_cast<int16_t>(j));
+      greedy_.back()->SendRaw(queries);
     }
   }
   std::vector<std::unique_ptr<Client>> greedy_;
