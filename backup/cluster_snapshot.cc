@@ -77,7 +77,7 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
     SnapshotStep step, std::vector<std::string> names, bool partial) {
   constexpr int kAttemptsMax = 4;
   constexpr absl::Duration kRest = absl::Milliseconds(500);
-  PauseStep pause{.snapshot = name_, .lease_millis = 1000};
+  PauseStep pause{.lease_millis = 1000};
   for (const auto& table : tables)
     if (std::ranges::count(pause.keyspaces, table->keyspace) == 0)
       pause.keyspaces.push_back(table->keyspace);
@@ -87,8 +87,7 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
     asked_ = co_await peers_.Reach();
     pause.name = context_.NewName();
     const base::MonotonicTime began = context_.clock.Now();
-    PausedSnapshots taken =
-        co_await SnapshotInPause(peers_, job_, asked_, pause, EncodeRecord(step));
+    PausedSnapshots taken = co_await SnapshotInPause(peers_, job_, asked_, pause, step);
     if (taken.cut.ok() && asked_.size() < metadata->members.size() &&
         !std::ranges::includes(asked_, co_await peers_.Reach()))
       taken.cut = absl::AbortedError("a node has returned while the snapshots were taken");
@@ -96,9 +95,12 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
           return absl::IsAlreadyExists(answer.status());
         }))
       co_return std::move(taken.answers);
-    const base::MonotonicTime rest_end =
-        context_.clock.Now() +
-        4 * std::min(context_.clock.Now() - began, absl::Milliseconds(pause.lease_millis));
+    const absl::Duration lease = absl::Milliseconds(pause.lease_millis);
+    absl::Duration rest = 4 * std::min(context_.clock.Now() - began, lease);
+    // Until its lease ends, a node that has not answered may still take its snapshot.
+    if (!std::ranges::all_of(taken.answers, &absl::StatusOr<std::string>::ok))
+      rest = std::max(rest, lease);
+    const base::MonotonicTime rest_end = context_.clock.Now() + rest;
     if (!taken.answers.empty()) co_await Remove(names);
     bool goes_on = !job_.stop && co_await context_.runner.Sleep(kRest);
     while (goes_on && context_.clock.Now() < rest_end)
@@ -109,7 +111,11 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
     break;
   }
   asked_ = peers_.LiveMembers();
-  co_return co_await peers_.RunOnAll(asked_, Step::kSnapshot, EncodeRecord(step), job_);
+  auto answers = co_await peers_.RunOnAll(asked_, Step::kSnapshot, EncodeRecord(step), job_);
+  // No snapshot may be later than the end of the job.
+  const auto is_silent = [](const auto& answer) { return absl::IsUnavailable(answer.status()); };
+  if (std::ranges::any_of(answers, is_silent)) co_await context_.runner.Sleep(SnapshotStep::kLease);
+  co_return answers;
 }
 
 void ClusterSnapshot::LeaveOut(const ring::NodeId& node, const absl::Status& why) {

@@ -34,13 +34,13 @@ Task<void> ResumeAfterCut(Peers* peers, Job* job, std::vector<ring::NodeId> node
 Task<void> TakeSnapshots(Peers* peers, Job* job, std::vector<ring::NodeId> nodes, std::string body,
                          PausedSnapshots* taken) {
   taken->answers =
-      co_await peers->RunOnAll(std::move(nodes), Step::kSnapshot, std::move(body), *job);
+      co_await peers->RunOnAll(std::move(nodes), Step::kSnapshotInPause, std::move(body), *job);
 }
 
 }  // namespace
 
 Task<PausedSnapshots> SnapshotInPause(Peers& peers, Job& job, std::vector<ring::NodeId> nodes,
-                                      PauseStep pause, std::string snapshot_step) {
+                                      PauseStep pause, SnapshotStep snapshot) {
   const std::string body = EncodeRecord(pause);
   PausedSnapshots taken;
   for (const auto& answer : co_await peers.RunOnAll(nodes, Step::kPauseCommits, body, job))
@@ -52,7 +52,9 @@ Task<PausedSnapshots> SnapshotInPause(Peers& peers, Job& job, std::vector<ring::
     co_return taken;
   }
   std::vector<Task<void>> both;
-  both.push_back(TakeSnapshots(&peers, &job, nodes, std::move(snapshot_step), &taken));
+  both.push_back(TakeSnapshots(&peers, &job, nodes,
+                               EncodeRecord(PausedSnapshotStep{pause.name, std::move(snapshot)}),
+                               &taken));
   both.push_back(ResumeAfterCut(&peers, &job, nodes, body, &taken.cut));
   co_await base::WhenAll(std::move(both));
   co_return taken;
@@ -64,7 +66,6 @@ Task<absl::Status> CommitPauses::Run(Step step, PauseStep pause) {
   std::erase_if(pauses_, [now](const auto& each) { return each.second->lease_end <= now; });
   if (step == Step::kPauseCommits) {
     const auto begun = pauses_[pause.name] = std::make_shared<Pause>();
-    begun->snapshot = pause.snapshot;
     begun->lease_end = now + absl::Milliseconds(std::min(pause.lease_millis, kLeaseMillisMax));
     if (co_await coordinator.PauseCommits(pause.name, begun->lease_end)) co_return absl::OkStatus();
     co_return absl::AbortedError("a batch or a transaction takes too long to end");
@@ -88,9 +89,12 @@ Task<absl::Status> CommitPauses::Run(Step step, PauseStep pause) {
       "a logged batch or a transaction cannot be completed: " + MessageOf(completed));
 }
 
-void CommitPauses::NoteCut(const std::string& snapshot) {
-  for (const auto& [name, pause] : pauses_)
-    if (pause->snapshot == snapshot) pause->cut.Set();
+absl::Status CommitPauses::NoteCut(const std::string& pause) {
+  const auto held = pauses_.find(pause);
+  if (held == pauses_.end() || held->second->lease_end <= context_.clock.Now())
+    return LeaseHasEnded();
+  held->second->cut.Set();
+  return absl::OkStatus();
 }
 
 }  // namespace tholos::backup

@@ -33,7 +33,8 @@ enum class Step : uint8_t {
   kResumeCommits = 16,
   // These have no Reply of their own (Peers::Reach).
   kProbe = 17,
-  kForward = 18,  // a Request for another node -> its answer
+  kForward = 18,          // a Request for another node -> its answer
+  kSnapshotInPause = 19,  // PausedSnapshotStep -> SnapshotResult
 };
 
 struct Request {
@@ -55,6 +56,9 @@ struct Reply {
 };
 
 struct SnapshotStep {
+  // Without a pause, a node freezes its memtables only within this time of the last request for it.
+  static constexpr absl::Duration kLease = absl::Seconds(3);
+
   std::string name;
   std::vector<data::TableId> tables;
   uint64_t ring_epoch = 0;  // Metadata::members_epoch
@@ -76,11 +80,17 @@ struct SnapshotResult {
 
 struct PauseStep {
   std::string name;  // of this pause
-  std::string snapshot;
   std::vector<std::string> keyspaces;
   uint64_t lease_millis = 0;
 
-  static auto Fields(auto& m) { return std::tie(m.name, m.snapshot, m.keyspaces, m.lease_millis); }
+  static auto Fields(auto& m) { return std::tie(m.name, m.keyspaces, m.lease_millis); }
+};
+
+struct PausedSnapshotStep {
+  std::string pause;
+  SnapshotStep snapshot;
+
+  static auto Fields(auto& m) { return std::tie(m.pause, m.snapshot); }
 };
 
 struct FindStep {

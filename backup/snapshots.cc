@@ -139,12 +139,13 @@ int64_t Snapshots::ExpiryOf(const SnapshotNote& note) const {
 // Taking, finding and removing -------------------------------------------------------------------
 
 Task<absl::Status> Snapshots::Take(data::TableId id, std::string name, int64_t expires_micros) {
-  co_return (co_await Take(std::vector{id}, std::move(name), expires_micros, [] {})).front();
+  co_return (co_await Take(std::vector{id}, std::move(name), expires_micros, absl::OkStatus))
+      .front();
 }
 
 Task<std::vector<absl::Status>> Snapshots::Take(std::vector<data::TableId> tables, std::string name,
                                                 int64_t expires_micros,
-                                                std::function<void()> on_cut) {
+                                                std::function<absl::Status()> on_cut) {
   const ring::ClusterState::Ptr state = context_.ring.Get();
   std::vector<absl::Status> outcomes =
       co_await context_.engine->SnapshotTogether(tables, name, std::move(on_cut));

@@ -82,7 +82,8 @@ class Snapshots final : public storage::SnapshotKeeper {
   Task<absl::Status> Take(data::TableId table, std::string name, int64_t expires_micros);
   // The same for several tables, as Engine::SnapshotTogether.
   Task<std::vector<absl::Status>> Take(std::vector<data::TableId> tables, std::string name,
-                                       int64_t expires_micros, std::function<void()> on_cut);
+                                       int64_t expires_micros,
+                                       std::function<absl::Status()> on_cut);
   Task<absl::Status> SetExpiry(const data::TableSchema& table, std::string name,
                                int64_t expires_micros);
   Task<absl::StatusOr<LocalSnapshot>> FindLive(const data::TableSchema& table, std::string name);

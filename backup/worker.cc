@@ -1,5 +1,6 @@
 #include "backup/worker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "backup/location.h"
@@ -35,23 +36,25 @@ Worker::Worker(Context& context, Snapshots& snapshots, LogShipper& shipper,
       snapshots_(snapshots),
       shipper_(shipper),
       cancel_jobs_(std::move(cancel_jobs)),
-      peers_(context, [this](Request request) { return Answer(std::move(request)); }),
+      peers_(context,
+             [this](Request request) { return Answer(std::move(request), context_.clock.Now()); }),
       pieces_(context, peers_, shipper),
       sent_bytes_(
           context.metrics.AddCounter("tholos_backup_sent_bytes_total",
                                      "Bytes of SSTables that this node has sent to backups")) {}
 
 Peers::Answer Worker::OnMessage(rpc::Incoming message) {
+  const base::MonotonicTime arrived = context_.clock.Now();
   THOLOS_CO_ASSIGN_OR_RETURN(Request request,
                              DecodeRecord<Request>(message.body, "a backup request"));
   if (request.receiver != context_.self)
     co_return absl::UnavailableError("another node listens at this address");
   THOLOS_CO_RETURN_IF_ERROR(
       co_await context_.cluster.follower().CatchUp(message.epoch, message.from, message.deadline));
-  co_return co_await Answer(std::move(request));
+  co_return co_await Answer(std::move(request), arrived);
 }
 
-Peers::Answer Worker::Answer(Request request) {
+Peers::Answer Worker::Answer(Request request, base::MonotonicTime arrived) {
   if (!context_.started || context_.runner.stopping())
     co_return absl::UnavailableError("the node is starting or stopping");
   const auto kind = static_cast<Step>(request.step);
@@ -77,9 +80,9 @@ Peers::Answer Worker::Answer(Request request) {
         RunWork(works_[task] = std::make_shared<Work>(), std::move(request)));
   }
   const std::shared_ptr<Work> work = works_[task];
-  work->asked = context_.clock.Now();
+  work->asked = std::max(work->asked, arrived);
   if (!work->snapshot.empty()) snapshots_.Touch(work->snapshot);
-  Reply reply{.done = co_await work->done.WaitUntil(work->asked + kReplyWait)};
+  Reply reply{.done = co_await work->done.WaitUntil(context_.clock.Now() + kReplyWait)};
   reply.progress_bytes = work->progress_bytes;
   if (reply.done) {
     reply.code = static_cast<uint32_t>(work->result.status().code());
@@ -99,8 +102,18 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
   switch (step) {
     case Step::kSnapshot: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
-      auto result = co_await TakeSnapshots(snapshot);
-      if (!result.ok()) pauses_.NoteCut(snapshot.name);
+      co_return co_await TakeSnapshots(std::move(snapshot), [this, &work] {
+        return context_.clock.Now() < work.asked + SnapshotStep::kLease
+                   ? absl::OkStatus()
+                   : absl::AbortedError("the coordinator no longer asks for the snapshot");
+      });
+    }
+    case Step::kSnapshotInPause: {
+      THOLOS_CO_ASSIGN_OR_RETURN(auto paused, DecodeRecord<PausedSnapshotStep>(body, kWhat));
+      const auto note_cut = [&] { return pauses_.NoteCut(paused.pause); };
+      auto result = co_await TakeSnapshots(std::move(paused.snapshot), note_cut);
+      // Nobody waits in a pause that has ended.
+      if (!result.ok()) note_cut().IgnoreError();
       co_return result;
     }
     case Step::kPauseCommits:
@@ -184,7 +197,7 @@ Peers::Answer Worker::Read(ReadStep step) {
   co_return co_await file->Read(step.offset, length);
 }
 
-Peers::Answer Worker::TakeSnapshots(SnapshotStep step) {
+Peers::Answer Worker::TakeSnapshots(SnapshotStep step, std::function<absl::Status()> on_cut) {
   const auto check_ring = [&] {
     const bool same = context_.cluster.log().metadata()->members_epoch == step.ring_epoch &&
                       context_.cluster.metadata()->members_epoch == step.ring_epoch;
@@ -200,8 +213,8 @@ Peers::Answer Worker::TakeSnapshots(SnapshotStep step) {
   SnapshotResult result{.began_micros = context_.NowMicros()};
   const ring::ClusterState::Ptr state = context_.ring.Get();
   if (for_backup) snapshots_.Touch(step.name);
-  const std::vector<absl::Status> outcomes = co_await snapshots_.Take(
-      step.tables, step.name, step.expires_micros, [&] { pauses_.NoteCut(step.name); });
+  const std::vector<absl::Status> outcomes =
+      co_await snapshots_.Take(step.tables, step.name, step.expires_micros, std::move(on_cut));
   if (for_backup) snapshots_.Touch(step.name);
   for (size_t i = 0; i < outcomes.size(); ++i) {
     const absl::Status& taken = outcomes[i];

@@ -32,11 +32,11 @@ class Worker {
     absl::StatusOr<std::string> result;
   };
 
-  Peers::Answer Answer(Request request);
+  Peers::Answer Answer(Request request, base::MonotonicTime arrived);
   Task<void> RunWork(std::shared_ptr<Work> work, Request request);
   Peers::Answer Dispatch(Work& work, Step step, std::string body);
   Peers::Answer Read(ReadStep step);
-  Peers::Answer TakeSnapshots(SnapshotStep step);
+  Peers::Answer TakeSnapshots(SnapshotStep step, std::function<absl::Status()> on_cut);
   Task<absl::Status> RemoveSnapshots(FindStep step);
   Task<absl::Status> Upload(UploadStep step, Work& work);
   Task<absl::Status> UploadEach(UploadStep& step, Store& store, Work& work);

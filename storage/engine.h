@@ -169,10 +169,10 @@ class Engine {
   virtual base::Task<absl::StatusOr<TableSnapshot>> Snapshot(data::TableId table,
                                                              std::string name) = 0;
   // The same for several tables, with a status for each. The snapshots have no write that is applied after the call of `on_cut`,
-  // which comes before any of them is flushed.
-  virtual base::Task<std::vector<absl::Status>> SnapshotTogether(std::vector<data::TableId> tables,
-                                                                 std::string name,
-                                                                 std::function<void()> on_cut) = 0;
+  // which comes before any of them is flushed. If it returns an error, none is taken.
+  virtual base::Task<std::vector<absl::Status>> SnapshotTogether(
+      std::vector<data::TableId> tables, std::string name,
+      std::function<absl::Status()> on_cut) = 0;
   virtual base::Task<absl::StatusOr<std::vector<SnapshotInfo>>> ListSnapshots() = 0;
   virtual base::Task<absl::Status> RemoveSnapshot(data::TableId table, std::string name) = 0;
   // Adds a snapshot's data to the table: what is newer there stays. All or nothing, durable when it

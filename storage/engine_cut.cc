@@ -11,7 +11,7 @@
 namespace tholos::storage {
 
 base::Task<std::vector<absl::Status>> ShardedEngine::SnapshotTogether(
-    std::vector<data::TableId> tables, std::string name, std::function<void()> on_cut) {
+    std::vector<data::TableId> tables, std::string name, std::function<absl::Status()> on_cut) {
   const auto turn = co_await cutting_.Acquire(1);
   std::vector<std::function<std::string()>> notes;
   std::vector<absl::Status> outcomes;
@@ -24,8 +24,9 @@ base::Task<std::vector<absl::Status>> ShardedEngine::SnapshotTogether(
     if (stopped_) co_return outcomes;
     co_await OnEveryShard([&tables](ShardEngine& shard) { return shard.BeginCut(tables); });
   }
-  on_cut();
+  const absl::Status wanted = on_cut();
   for (size_t i = 0; i < tables.size(); ++i) {
+    outcomes[i].Update(wanted);
     if (outcomes[i].ok()) outcomes[i] = co_await SnapshotOfCut(tables[i], name, notes[i]);
     co_await OnEveryShard([table = tables[i]](ShardEngine& shard) { return shard.EndCut(table); });
   }

@@ -67,9 +67,9 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                     std::optional<std::string> snapshot) override;
   base::Task<absl::StatusOr<TableSnapshot>> Snapshot(data::TableId table,
                                                      std::string name) override;
-  base::Task<std::vector<absl::Status>> SnapshotTogether(std::vector<data::TableId> tables,
-                                                         std::string name,
-                                                         std::function<void()> on_cut) override;
+  base::Task<std::vector<absl::Status>> SnapshotTogether(
+      std::vector<data::TableId> tables, std::string name,
+      std::function<absl::Status()> on_cut) override;
   base::Task<absl::StatusOr<std::vector<SnapshotInfo>>> ListSnapshots() override;
   base::Task<absl::Status> RemoveSnapshot(data::TableId table, std::string name) override;
   base::Task<absl::Status> RestoreSnapshot(data::TableId table, std::string name) override;

@@ -81,7 +81,7 @@ class FaultyEngine final : public storage::Engine {
   }
   Task<std::vector<absl::Status>> SnapshotTogether(std::vector<data::TableId> tables,
                                                    std::string name,
-                                                   std::function<void()> on_cut) override {
+                                                   std::function<absl::Status()> on_cut) override {
     return engine_->SnapshotTogether(std::move(tables), std::move(name), std::move(on_cut));
   }
   Task<absl::StatusOr<std::vector<storage::SnapshotInfo>>> ListSnapshots() override {
