@@ -13,6 +13,9 @@ tholos_module(coordinator
     views/write_entries.cc
     transaction/locking.cc
     transaction/shared_reads.cc
+    transaction/evaluation.cc
+    transaction/group.cc
+    transaction/turns.cc
     read/read_many.cc
     read/agreed_page.cc
     read/batch_round.cc
@@ -32,6 +35,8 @@ tholos_module(coordinator
     count/leader.cc
     count/outcome.cc
     decide/decider.cc
+    decide/giving_way.cc
+    decide/popular_partitions.cc
     decide/proposal.cc
     decide/proposer.cc
     decide/reduced_rows.cc
@@ -96,7 +101,7 @@ tholos_module(coordinator
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc cluster_view.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc decide/fast_ballot.cc own_replica.cc
-    transaction/resolver.cc transaction/shared_reads.cc transaction/transactor.cc
+    transaction/resolver.cc transaction/shared_reads.cc transaction/evaluation.cc decide/giving_way.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     read/columns_test.cc

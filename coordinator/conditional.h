@@ -34,6 +34,12 @@ namespace tholos::coordinator {
 using DecideFunction = std::function<absl::StatusOr<std::optional<data::Mutation>>(
     const data::Partition& found, data::Timestamp timestamp)>;
 
+// Set by the coordinator for a statement that was sent to another node (decide/resend.h).
+struct ForwardNote {
+  base::Uuid id;
+  bool is_lost = false;  // This is the second run, on the node that sent it.
+};
+
 struct Conditional {
   // Has a key; reads forward, and its limits hold all that it asks for. If it names columns, they include all cells that `decide`
   // reads or overwrites. Other cells may then be missing from `found`, or lack their values, but a row is live exactly if the whole
@@ -58,6 +64,7 @@ struct Conditional {
   bool in_datacenter = false;
   // With `request`: called after each `decide` that writes. Unless it is empty, it is kept for a retry (replica::KeptResult).
   std::function<std::string()> result = nullptr;
+  std::optional<ForwardNote> forward = std::nullopt;
 };
 
 }  // namespace tholos::coordinator

@@ -37,6 +37,7 @@ struct TraceRequest;  // trace.h
 struct ScanRequest;   // read/scan_request.h
 struct ScanPage;
 struct Transaction;  // transaction/transaction.h
+struct Forwarding;   // decide/forwarding.h
 
 struct RequestOptions {
   ConsistencyLevel consistency = ConsistencyLevel::kQuorum;
@@ -70,6 +71,8 @@ struct RequestOptions {
   // The page of one partition is one read of the replicas, up to data::kIsolatedBytesMax. It is complete, or has row_limit live rows
   // or more, or ends at bytes_limit or page_tombstones_max. No estimate of its size makes it shorter, unless it is read `ahead`.
   bool isolated = false;
+  // If set, Decide and Transact may ask their caller to run the statement at another proposer. Valid until the answer.
+  Forwarding* forwarding = nullptr;
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for. An empty row or static row stands for

@@ -145,7 +145,7 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
       traces(context, writer, owner.deps_.transport.self(),
              owner.deps_.random.Stream(base::StrCat("traces ", index))),
       decider(context,
-              Proposer(context, writer, owner.acceptor_, owner.truncations_,
+              Proposer(context, writer, owner.acceptor_, owner.truncations_, owner.popular_,
                        owner.deps_.random.Stream(base::StrCat("decisions ", index))),
               owner.deps_.make_decisions_table, owner.deps_.executor.shard_count()),
       cuts(context, owner.incarnation_),
@@ -343,7 +343,8 @@ base::Task<absl::StatusOr<bool>> ClusterCoordinator::Decide(Conditional conditio
   for (int followed = 0;; ++followed) {
     absl::StatusOr<bool> applied = co_await shard.decider.Decide(conditional, options);
     // A proposal that may have been chosen before the TRUNCATE must not be applied after it as well.
-    if (applied.ok() || MayBeApplied(applied.status()) || followed == kTruncationsFollowedMax ||
+    if (applied.ok() || MayBeApplied(applied.status()) || HasTwoRuns(options.forwarding) ||
+        followed == kTruncationsFollowedMax ||
         !FollowTruncation(shard.context.cluster, &conditional.read.table)) {
       co_return applied;
     }

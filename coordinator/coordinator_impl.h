@@ -184,6 +184,7 @@ class ClusterCoordinator final : public Coordinator {
   TimestampCeiling ceiling_;
   CounterIncarnation incarnation_;
   replica::Acceptor acceptor_;
+  PopularPartitions popular_{deps_.clock, deps_.executor};
   std::vector<std::unique_ptr<Shard>> shards_;
   std::vector<std::unique_ptr<HintReplayer>> replayers_;  // one a shard
   std::unique_ptr<Batchlog> batchlog_;

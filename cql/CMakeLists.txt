@@ -179,8 +179,10 @@ tholos_module(cql
     transaction/derived_id.cc
     transaction/first_transaction.cc
     effects.cc
+    forward_message.cc
+    forwarder.cc
     statements/later_values.cc
-  SEEDED transaction/read.cc transaction/first_transaction.cc statements/select_plan.cc statements/row_reader.cc
+  SEEDED forwarder.cc transaction/read.cc transaction/first_transaction.cc statements/select_plan.cc statements/row_reader.cc
     statements/select_limits.cc statements/select_sorted.cc
   DEPS base data ring coordinator replica cluster
   LIBS
@@ -249,6 +251,7 @@ if(THOLOS_TESTS AND benchmark_FOUND)
   target_link_libraries(cql_bench PRIVATE tholos_cql tholos_base_sim benchmark::benchmark)
 endif()
 
+tholos_fuzzer(cql_forward_fuzz SOURCES forward_fuzz.cc LIBS tholos_cql)
 tholos_fuzzer(cql_parser_fuzz SOURCES parser_fuzz.cc testing/ast_print_roles.cc testing/ast_print_transaction.cc LIBS tholos_cql)
 tholos_fuzzer(cql_frame_fuzz SOURCES protocol/frame_fuzz.cc LIBS tholos_cql)
 target_link_libraries(tholos_cql PRIVATE $<BUILD_LOCAL_INTERFACE:Boost::headers>)

@@ -58,11 +58,6 @@ constexpr size_t kElementBytes = 96;
 
 constexpr size_t kCopiesOfPlainWrite = 4;
 
-bool IsDecided(const Plan& plan) {
-  return plan.is_transactional() ||
-         (plan.write_plan() != nullptr && !plan.write_plan()->conditions().empty());
-}
-
 // The value may be invalid. DataType::Normalize takes all levels apart, and fills in the fields that are missing.
 size_t BytesToNormalize(const data::DataType& type, std::string_view bytes) {
   data::ElementReader in(type, bytes);
@@ -115,7 +110,7 @@ BindingBytes BytesToBind(const Plan& plan, const std::vector<BoundValue>& values
                       std::min<size_t>(std::ranges::count(*bound.value, ','), kJsonValuesMax);
     if (size_of(bound) >= kLargeValueBytes)
       bytes.copies +=
-          size_of(bound) * (IsDecided(plan) ? kCopiesOfDecidedWrite : kCopiesOfPlainWrite);
+          size_of(bound) * (plan.is_decided() ? kCopiesOfDecidedWrite : kCopiesOfPlainWrite);
   }
   if (values.empty() || values[0].name.empty()) {
     for (size_t i = 0; i < std::min(values.size(), parameters.size()); ++i)

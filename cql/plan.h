@@ -108,6 +108,8 @@ struct Request {
   std::optional<RepeatableValues> repeatable;
   // Set if `id` is derived instead (transaction/derived_id.h).
   std::optional<base::Uuid> connection_note;
+  // For the call of Decide or Transact that is the statement's only effect (forwarder.h).
+  coordinator::Forwarding* forwarding = nullptr;
   ResultReceiver* receiver = nullptr;
   Effects effects;
   uint32_t increments = 0;             // of counters, made so far
@@ -147,6 +149,8 @@ class Plan {
   virtual const PointReadPlan* point_read() const { return nullptr; }
   // It is a transaction with writes, or it writes to a table with transactional_mode = 'full'.
   virtual bool is_transactional() const { return false; }
+  // It may write through Paxos, so a popular partition may send it to another proposer.
+  virtual bool is_decided() const { return is_transactional(); }
   // It is a write that a request id and a timestamp make safe to repeat.
   virtual bool applies_once() const { return kind() == "transaction"; }
   // Its rows are those of all token ranges together, and it obeys Request::tokens.

@@ -18,6 +18,7 @@
 #include "cql/analysis/timeout.h"
 #include "cql/auth/roles.h"
 #include "cql/binding.h"
+#include "cql/forwarder.h"
 #include "cql/plan.h"
 #include "cql/planner.h"
 #include "cql/prepared_cache.h"
@@ -82,6 +83,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
                 .enforced = deps_.enforce_permissions}) {
     for (int i = 0; i < deps_.executor.shard_count(); ++i) {
       shards_.push_back(std::make_unique<Shard>(deps_, roles_, classes_, overdraft_, i));
+      forwarders_.push_back(std::make_unique<Forwarder>(deps_, *shards_.back(), *this, i));
     }
   }
 
@@ -202,7 +204,10 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       status = co_await request.Charge(BytesOfKeys(**plan, request.values, deps_.limits));
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
-      if (execution.Begin(request)) status = co_await (*plan)->Execute(request);
+      const auto describe = [this, &id](size_t, ForwardedStatement* into) {
+        DescribePrepared(id, into);
+      };
+      if (execution.Begin(request)) status = co_await ExecutePlan(*plan, describe, request);
       status = OutcomeOf(request, execution.End(request, std::move(status)));
     }
     if (ShardStatistics* statistics = shard.services.statistics)
@@ -300,7 +305,8 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       status = co_await request.Charge(BytesOfKeys(**plan, request.values, deps_.limits));
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
-      if (execution.Begin(request)) status = co_await (*plan)->Execute(request);
+      const auto describe = [&query](size_t, ForwardedStatement* into) { into->text = query; };
+      if (execution.Begin(request)) status = co_await ExecutePlan(*plan, describe, request);
       status = OutcomeOf(request, execution.End(request, std::move(status)));
     }
     if (ShardStatistics* statistics = shard.services.statistics)
@@ -375,6 +381,11 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     co_return memory;
   }
   size_t reserved_bytes_max() const override { return overdraft_.bytes_max; }
+
+  base::Task<absl::StatusOr<std::string>> ServeForward(std::string message,
+                                                       base::Deadline deadline) override {
+    co_return co_await CurrentForwarder().Serve(std::move(message), deadline);
+  }
 
   void SetLimitsOfShard(const QueryLimits& limits) override {
     CurrentShard().services.limits = limits;
@@ -458,6 +469,21 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
     const int index = deps_.executor.current_shard();
     THOLOS_CHECK(index >= 0) << "the query processor was called on no shard";
     return *shards_[index];
+  }
+
+  Forwarder& CurrentForwarder() { return *forwarders_[deps_.executor.current_shard()]; }
+
+  base::Task<absl::Status> ExecutePlan(const PlanPtr& plan, const auto& describe,
+                                       Request& request) {
+    return deps_.forward != nullptr && plan->is_decided()
+               ? CurrentForwarder().Execute(plan, describe, request)
+               : plan->Execute(request);
+  }
+
+  // Without the text, a proposer that lacks the plan sends the statement back.
+  void DescribePrepared(const PreparedId& id, ForwardedStatement* into) {
+    into->id = id;
+    if (std::optional<PreparedText> text = texts_.Find(id)) into->text = std::move(text->text);
   }
 
   // A shard can keep a plan for longer than the node keeps its text.
@@ -626,6 +652,9 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       for (const BoundValue& bound : item.values)
         bytes += 4 + (bound.value ? bound.value->size() : 0);
     write.ExpectBytes(bytes);
+    std::optional<ForwardOffer> offer;
+    if (deps_.forward != nullptr && std::ranges::any_of(plans, &Plan::is_decided))
+      offer.emplace(request);
     for (size_t i = 0; i < items.size(); ++i) {
       request.values = std::move(items[i].values);
       THOLOS_CO_RETURN_IF_ERROR(BindValues(plans[i]->parameters(), deps_.limits, &request.values));
@@ -633,9 +662,17 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
       if (!plans[i]->key_products().empty())
         THOLOS_CO_RETURN_IF_ERROR(
             co_await request.Charge(BytesOfKeys(*plans[i], request.values, deps_.limits)));
+      if (offer.has_value()) offer->KeepValues();
       THOLOS_CO_RETURN_IF_ERROR(co_await write.Add(*plans[i], request));
     }
-    co_return co_await write.Write(request);
+    const absl::Status status = co_await write.Write(request);
+    if (!offer.has_value() || status != coordinator::Forwarding::Redirect()) co_return status;
+    const auto describe = [this, &items](size_t i, ForwardedStatement* into) {
+      if (items[i].statement.index() == 1)
+        return DescribePrepared(std::get<1>(items[i].statement), into);
+      into->text = std::get<0>(items[i].statement);
+    };
+    co_return co_await CurrentForwarder().Forward(plans, type, describe, *offer);
   }
 
   const QueryProcessorDeps deps_;
@@ -646,6 +683,7 @@ class QueryProcessorImpl final : public Processor, public PointWrites {
   auth::Roles roles_;
   RoleClasses classes_;
   std::vector<std::unique_ptr<Shard>> shards_;
+  std::vector<std::unique_ptr<Forwarder>> forwarders_;
 };
 
 }  // namespace

@@ -43,6 +43,10 @@ class Roles;
 
 class ShardStatistics;
 
+// Sends a statement to the shard of a node that owns `token`, and returns what Processor::ServeForward has returned there.
+using ForwardSender = std::function<base::Task<absl::StatusOr<std::string>>(
+    ring::NodeId node, data::Token token, std::string message, base::Deadline deadline)>;
+
 // All references outlive the processor.
 struct QueryProcessorDeps {
   const base::Clock& clock;
@@ -79,6 +83,7 @@ struct QueryProcessorDeps {
   StatementCanceller cancel = nullptr;
   size_t statement_pool_bytes = kStatementPoolBytesMax;  // Of each shard (statement_memory.h).
   size_t request_memory_max = kRequestMemoryMax;         // Overdraft::bytes_max
+  ForwardSender forward = nullptr;  // null: every statement runs where it arrives
 };
 
 // The real QueryProcessor, with what the node and Watch need of it.
@@ -87,6 +92,9 @@ class Processor : public QueryProcessor, public Watchable {
   virtual auth::Roles& roles() = 0;
   // Replaces the limits that the current shard checks while it executes statements.
   virtual void SetLimitsOfShard(const QueryLimits& limits) = 0;
+  // Runs a statement that another node or shard has sent (forwarder.h).
+  virtual base::Task<absl::StatusOr<std::string>> ServeForward(std::string message,
+                                                               base::Deadline deadline) = 0;
 };
 
 std::unique_ptr<Processor> MakeQueryProcessor(QueryProcessorDeps deps);

@@ -8,6 +8,18 @@
 
 namespace tholos::cql {
 
+bool IsWellFormed(const RowsResult& result) {
+  std::string_view rest = result.rows;
+  for (uint64_t left = uint64_t{result.row_count} * result.columns->size(); left > 0; --left) {
+    if (rest.size() < sizeof(uint32_t)) return false;
+    const uint32_t length = base::LoadBigEndian32(&rest.front());
+    const size_t size = sizeof(uint32_t) + (length == UINT32_MAX ? 0 : size_t{length});
+    if (size > rest.size()) return false;
+    rest.remove_prefix(size);
+  }
+  return rest.empty();
+}
+
 void AddRow(const std::vector<data::Value>& row, RowsResult* out) {
   THOLOS_CHECK(row.size() == out->columns->size()) << row.size();
   for (const data::Value& value : row) AppendValue(value, &out->rows);

@@ -35,6 +35,9 @@ inline void AppendValue(const data::Value& value, std::string* rows) {
   value ? AppendValue(std::string_view(*value), rows) : AppendNull(rows);
 }
 
+// Readers of a result trust its lengths, so one that comes from a disk or a peer is checked first.
+bool IsWellFormed(const RowsResult& result);
+
 // `row` has a value for each column.
 void AddRow(const std::vector<data::Value>& row, RowsResult* out);
 

@@ -12,6 +12,7 @@
 #include "node/node_impl.h"
 #include "node/part_options.h"
 #include "node/system_views.h"
+#include "rpc/verbs/forward_statement.h"
 #include "watch/context.h"
 
 namespace tholos::node {
@@ -21,6 +22,25 @@ base::Task<cql::LocalTableSize> SizeOfTable(storage::Engine* engine, data::Table
   const auto stats = co_await engine->Stats(table);
   if (!stats.ok()) co_return cql::LocalTableSize();
   co_return cql::LocalTableSize{stats->partitions, stats->raw_data_bytes, stats->memtable_bytes};
+}
+
+base::Task<absl::StatusOr<std::string>> SendStatement(rpc::Transport* transport,
+                                                      const ring::ClusterStateHolder* holder,
+                                                      ring::NodeId node, data::Token token,
+                                                      std::string message,
+                                                      base::Deadline deadline) {
+  const ring::ClusterState::Ptr state = holder->Get();
+  const ring::NodeInfo* const proposer = state->Find(node);
+  if (proposer == nullptr) co_return absl::UnavailableError("the node has left the cluster");
+  co_return co_await transport->Call(
+      {proposer->internode, rpc::kForwardStatementVerb, token, std::move(message)}, deadline);
+}
+
+base::Task<absl::StatusOr<std::string>> ServeStatement(cql::Processor* queries,
+                                                       replica::CatchUp catch_up,
+                                                       rpc::Incoming message) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await catch_up(message.epoch, message.from, message.deadline));
+  co_return co_await queries->ServeForward(std::move(message.body), message.deadline);
 }
 
 }  // namespace
@@ -315,7 +335,10 @@ void NodeImpl::BuildQueries() {
        .cancel = monitor_->canceller(),
        .statement_pool_bytes = static_cast<size_t>(ReadBytesOfShard(cql::kStatementPoolBytesMax)),
        .request_memory_max =
-           options_.request_memory_max > 0 ? options_.request_memory_max : cql::kRequestMemoryMax});
+           options_.request_memory_max > 0 ? options_.request_memory_max : cql::kRequestMemoryMax,
+       .forward = std::bind_front(SendStatement, &deps_.transport, &state_)});
+  deps_.transport.Handle(rpc::kForwardStatementVerb,
+                         std::bind_front(ServeStatement, queries_.get(), CatchUp()));
 }
 
 void NodeImpl::BuildWatch() {

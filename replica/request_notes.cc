@@ -11,6 +11,7 @@ namespace {
 
 // It covers the version and the variant, and leaves 96 bits to the hash.
 constexpr std::string_view kDerivedTag = "\x8D\xE7\xB1\x5D";
+constexpr std::string_view kForwardTag = "\x8F\x0D\xB2\x6E";
 constexpr size_t kDerivedTagOffset = 6;
 
 // The ballot is the proposer's clock, or is later.
@@ -65,6 +66,21 @@ base::Uuid SupersededAttempt(const base::Uuid& request, uint32_t attempt) {
   id.bytes[6] &=
       0x0F;  // Without the version of a derived id, it lives as long as the request's note.
   return id;
+}
+
+base::Uuid ForwardId(const base::Uuid& random) {
+  base::Uuid id = random;
+  std::ranges::copy(kForwardTag, id.bytes.begin() + kDerivedTagOffset);
+  return id;
+}
+
+base::Uuid UnappliedForward(const base::Uuid& forward) {
+  return ForwardId(DeriveRequestId(forward.AsBytes()));
+}
+
+bool IsBriefNote(const base::Uuid& request) {
+  return IsDerivedRequest(request) ||
+         request.AsBytes().substr(kDerivedTagOffset).starts_with(kForwardTag);
 }
 
 bool IsRequestRemembered(const data::Row& row, int64_t now_seconds, const base::Uuid& request) {

@@ -41,6 +41,13 @@ base::Uuid DiscardedRequest(const base::Uuid& request);
 // A note under this id says that a later attempt was answered as not applied, so this one must not apply.
 base::Uuid SupersededAttempt(const base::Uuid& request, uint32_t attempt);
 
+// The note of a forwarded statement. It is made of a random id, and has a tag that tells it from the ids that clients choose.
+base::Uuid ForwardId(const base::Uuid& random);
+// A note under this id says that a run of the forwarded statement was not applied.
+base::Uuid UnappliedForward(const base::Uuid& forward);
+// Such a note is never asked for by the time that an open proposal can be discarded, so it need not precede the rows.
+bool IsBriefNote(const base::Uuid& request);
+
 // `row` is the row of a request, with a note in either form.
 bool IsRequestRemembered(const data::Row& row, int64_t now_seconds, const base::Uuid& request = {});
 

@@ -47,6 +47,7 @@ inline constexpr Feature<14> kCommitPause;         // backup/commit_pause.h
 inline constexpr Feature<14> kShippedBatches;      // backup/batch_replay.h
 inline constexpr Feature<14> kFileStatistics;      // sstable: merged_expiry, and partition_marks.h
 inline constexpr Feature<14> kNamedElements;       // data::ReadCommand::elements
+inline constexpr Feature<14> kForwards;            // coordinator/decide/forwarding.h
 inline constexpr Feature<14> kStopLease;           // node/health/stop_lease.h
 inline constexpr Feature<14> kScanIds;             // cql/paging.h
 inline constexpr Feature<14>

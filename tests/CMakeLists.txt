@@ -128,6 +128,7 @@ tholos_test(watch_sim_test SOURCES sim/scenarios/watch_test.cc LIBS tholos_stora
 tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_faults_test.cc
   sim/scenarios/view_moves_test.cc sim/scenarios/view_upkeep_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
 tholos_test(transaction_sim_test SOURCES sim/scenarios/added_id_test.cc sim/scenarios/resend_test.cc sim/checkers/serial_checker_test.cc sim/scenarios/transaction_recovery_test.cc sim/scenarios/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
+tholos_test(popular_row_sim_test SOURCES sim/scenarios/popular_row_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_cluster_sim)
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc sim/scenarios/workloads_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_year_sim)
 tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/dropped_snapshots_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/jobs_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)

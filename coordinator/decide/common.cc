@@ -5,6 +5,7 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "coordinator/decide/forwarding.h"
 #include "coordinator/write_type.h"
 #include "data/codec.h"
 #include "replica/decisions.h"
@@ -28,6 +29,12 @@ bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView&
   if (level == kQuorum || level == kLocalQuorum || level == kEachQuorum)
     return level != QuorumLevelOf(serial) && state.datacenters().size() > 1;
   return level == kTwo || level == kThree || level == kAll;
+}
+
+bool NeedsMoreThanQuorum(ConsistencyLevel serial, const RequestOptions& options,
+                         ClusterView& cluster, const data::TableId& table) {
+  return (options.forwarding != nullptr && options.forwarding->returns_writes) ||
+         ExceedsQuorum(serial, options.consistency, cluster, table);
 }
 
 absl::StatusOr<uint64_t> LocalInstance(ClusterView& cluster) {

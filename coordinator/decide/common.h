@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "coordinator/cluster_view.h"
+#include "coordinator/coordinator.h"
 #include "data/read.h"
 
 namespace tholos::coordinator {
@@ -19,6 +20,9 @@ inline constexpr uint64_t kProposalOverhead = 2 << 10;
 // Whether a commit at the quorum of `serial` can fall short of `level`.
 bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView& cluster,
                    const data::TableId& table);
+// The same for a request, which may also need its writes for the node that has forwarded it.
+bool NeedsMoreThanQuorum(ConsistencyLevel serial, const RequestOptions& options,
+                         ClusterView& cluster, const data::TableId& table);
 // The Paxos instance of this node's datacenter (replica::DecisionPlace).
 absl::StatusOr<uint64_t> LocalInstance(ClusterView& cluster);
 // Everything that one of them reads.

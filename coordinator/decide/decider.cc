@@ -63,23 +63,28 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(const Conditional& conditional,
   if (!inside) co_return Stopping();
   const base::MonotonicTime start = shard_.clock.Now();
   const data::TableId table = conditional.read.table;
-  THOLOS_CO_RETURN_IF_ERROR(AdmitPartition(shard_, PartitionRates::Kind::kWrite, table,
-                                           conditional.read.key->token, start));
+  Forwarding* const forwarding = options.forwarding;
+  if (!IsForwarded(forwarding))
+    THOLOS_CO_RETURN_IF_ERROR(AdmitPartition(shard_, PartitionRates::Kind::kWrite, table,
+                                             conditional.read.key->token, start));
   const auto cost = shard_.room.in_flight.TryAcquire(kReadCost);
   if (!cost) co_return base::Overloaded("too many bytes of requests in flight");
   if (shard_.time.skew.TooWrong()) co_return RefuseClock(shard_.time);
   options.deadline = EffectiveDeadline(shard_, options.deadline);
   const auto asked = std::make_shared<Asked>();
   asked->conditional = conditional;
+  if (forwarding != nullptr) asked->conditional.forward = forwarding->note;
   if (conditional.read.now_seconds == 0)
     asked->conditional.read.now_seconds = shard_.clock.WallSeconds();
   THOLOS_CO_ASSIGN_OR_RETURN(asked->decisions,
                              co_await FindDecisionsTable(table, options.deadline));
   const ConsistencyLevel serial = conditional.serial;
   asked->options = options;
-  asked->needs_more = ExceedsQuorum(serial, options.consistency, shard_.cluster, table);
+  asked->needs_more = NeedsMoreThanQuorum(serial, options, shard_.cluster, table);
   absl::StatusOr<bool> applied = co_await Ask(asked);
-  if (asked->repeated && asked->conditional.on_repeated) asked->conditional.on_repeated();
+  if (forwarding != nullptr && applied.status() == Forwarding::Redirect()) co_return applied;
+  if (asked->earlier == Earlier::kApplied && asked->conditional.on_repeated)
+    asked->conditional.on_repeated();
   if (applied.value_or(false) && asked->needs_more) {
     if (absl::Status met = co_await MeetLevel(asked); !met.ok()) applied = std::move(met);
   }
@@ -107,10 +112,11 @@ absl::Status Decider::CheckAvailable(const Asked& asked) {
 base::Task<absl::Status> Decider::MeetLevel(std::shared_ptr<Asked> asked) {
   const Conditional& conditional = asked->conditional;
   ReadMemory::Room room;
-  if (asked->repeated) {
+  if (asked->earlier == Earlier::kApplied) {
     if (shard_.options.faults.Has("retry_skips_its_level")) co_return absl::OkStatus();
     const auto look = std::make_shared<Asked>();
     look->options = asked->options;
+    look->options.forwarding = nullptr;
     look->decisions = asked->decisions;
     look->conditional = {.read = conditional.read,
                          .serial = conditional.serial,
@@ -151,6 +157,7 @@ base::Task<absl::StatusOr<std::optional<Decider::Settled>>> Decider::Settle(data
   asked->conditional.read = ReadNothing(table, key, shard_.clock.WallSeconds());
   asked->conditional.serial = options.consistency;
   asked->options = std::move(options);
+  asked->options.forwarding = nullptr;
   THOLOS_CO_RETURN_IF_ERROR((co_await Ask(asked)).status());
   co_return std::optional<Settled>({{*decisions, table, std::move(key)}, asked->ballot});
 }
@@ -186,7 +193,9 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   }
   const Place place{asked->conditional.read.table, *asked->conditional.read.key,
                     asked->conditional.serial, asked->holds_writers, instance};
+  if (Redirects(*asked) && CheckAvailable(*asked).ok()) co_return Forwarding::Redirect();
   const auto [queue, is_new] = queues_.try_emplace(place);
+  if (!is_new && asked->options.forwarding != nullptr) asked->options.forwarding->has_waited = true;
   if (queue->second.waiting.size() >= waiting_max_)
     co_return base::Overloaded("too many lightweight transactions wait for one partition");
   queue->second.waiting.push_back(asked);
@@ -196,6 +205,7 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   }
   if (!co_await asked->done.WaitUntil(asked->options.deadline)) {
     asked->given_up = true;
+    asked->options.forwarding = nullptr;
     co_return OutcomeUnknown(asked->conditional.serial,
                              "too many lightweight transactions wait for this partition");
   }
@@ -203,12 +213,17 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   co_return asked->applied;
 }
 
+bool Decider::Redirects(const Asked& asked) {
+  const Conditional& conditional = asked.conditional;
+  return proposer_.Redirects(conditional.read.table, conditional.read.key->token,
+                             conditional.serial, asked.options);
+}
+
 // A client that repeats a request is answered by what becomes of the first.
 bool Decider::IsAmong(const Group& group, const Asked& repeated) {
-  const auto& request = repeated.conditional.request;
-  return request.has_value() && std::any_of(group.begin(), group.end(), [&](const auto& asked) {
-           return asked->conditional.request == request;
-         });
+  return std::ranges::any_of(group, [&](const auto& asked) {
+    return AreCopies(asked->conditional, repeated.conditional);
+  });
 }
 
 base::Task<void> Decider::DecideAll(Place place) {
@@ -221,6 +236,7 @@ base::Task<void> Decider::DecideAll(Place place) {
       queue.waiting.pop_front();
       if (asked->given_up) continue;
       asked->status = CheckAvailable(*asked);
+      if (asked->status.ok() && Redirects(*asked)) asked->status = Forwarding::Redirect();
       if (asked->status.ok()) {
         group.push_back(std::move(asked));
       } else {
@@ -236,8 +252,10 @@ base::Task<void> Decider::DecideAll(Place place) {
     const bool shares_fate = shard_.options.faults.Has("group_shares_its_fate");
     const absl::StatusOr<data::Timestamp> decided =
         co_await DecideInRoom(place, group, &queue.written);
-    if (absl::IsInvalidArgument(decided.status()) && group.size() > 1 && !shares_fate) {
-      queue.group_max = group.size() / 2;
+    const bool splits =
+        absl::IsInvalidArgument(decided.status()) && group.size() > 1 && !shares_fate;
+    if (splits) queue.group_max = group.size() / 2;
+    if (splits || decided.status() == Forwarding::Redirect()) {
       queue.waiting.insert(queue.waiting.begin(), group.begin(), group.end());
       continue;
     }
@@ -246,6 +264,8 @@ base::Task<void> Decider::DecideAll(Place place) {
       // The error of a function holds only if its ballot succeeded: an earlier one may be in doubt.
       if (decided.ok()) {
         asked->ballot = *decided;
+        if (Forwarding* const forwarding = asked->options.forwarding)
+          forwarding->is_noted = asked->noted || asked->earlier == Earlier::kApplied;
       } else {
         asked->status = decided.status();
       }
@@ -317,11 +337,11 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     if (shard_.options.faults.Has("evaluated_at_arrival")) timestamp = shard_.clock.WallMicros();
     absl::StatusOr<std::optional<data::Mutation>> one = std::nullopt;
     asked.result.clear();
-    if (asked.superseded && !asked.repeated) {
+    if (asked.earlier == Earlier::kSuperseded) {
       asked.status = Superseded(asked.conditional.serial);
-    } else if (asked.repeated && asked.conditional.connection_note.has_value()) {
+    } else if (asked.earlier == Earlier::kTakenForResend) {
       asked.status = TakenForResend(asked.conditional.serial);
-    } else if (asked.repeated) {
+    } else if (asked.earlier == Earlier::kApplied) {
       asked.status =
           !asked.discarded
               ? absl::OkStatus()
@@ -352,8 +372,8 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
       }
     }
     const bool writes = one.ok() && one->has_value();
-    asked.applied = writes || asked.repeated;
-    asked.noted = writes || (!asked.repeated && !asked.superseded && !asked.given_up &&
+    asked.applied = writes || asked.earlier == Earlier::kApplied;
+    asked.noted = writes || (asked.earlier == Earlier::kNothing && !asked.given_up &&
                              IsNotedUnapplied(asked.conditional, one.status()));
     if (group.size() > 1 || asked.needs_more) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
@@ -395,11 +415,9 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(
     reads.push_back(&asked->conditional.read);
     deciding.may_write |= asked->conditional.decide != nullptr;
     if (asked->conditional.keeps_timestamps) deciding.clock = shard_.time.source.last();
-    if (const auto& request = asked->conditional.request)
-      deciding.requests.insert(deciding.requests.end(),
-                               {*request, asked->conditional.connection_note.value_or(
-                                              replica::DiscardedRequest(*request))});
-    if (const auto note = SupersededNoteOf(asked->conditional)) deciding.requests.push_back(*note);
+    AskForNotes(asked->conditional, &deciding.requests);
+    if (asked->conditional.request.has_value() && !asked->conditional.connection_note.has_value())
+      deciding.requests.push_back(replica::DiscardedRequest(*asked->conditional.request));
   }
   deciding.read = ReadOfAll(reads);
   if (reduces) {
@@ -411,14 +429,18 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(
   deciding.repeated = [&](const std::vector<base::Uuid>& before) {
     for (const auto& asked : group) {
       const auto& request = asked->conditional.request;
-      asked->repeated = IsRepeated(asked->conditional, before);
-      asked->superseded = IsSuperseded(asked->conditional, before);
-      asked->discarded =
-          asked->repeated && std::ranges::count(before, replica::DiscardedRequest(*request)) > 0;
+      asked->earlier = EarlierOf(asked->conditional, before);
+      if (asked->conditional.forward.has_value() &&
+          shard_.options.faults.Has("forward_notes_ignored"))
+        asked->earlier = Earlier::kNothing;
+      asked->discarded = request.has_value() &&
+                         std::ranges::count(before, replica::DiscardedRequest(*request)) > 0;
     }
   };
+  bool notes_are_write = false;
   deciding.applied = [&] {
     std::vector<base::Uuid> applied;
+    if (notes_are_write) return applied;
     for (const auto& asked : group) {
       if (asked->noted)
         std::ranges::copy(
@@ -430,8 +452,9 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(
   deciding.results = [&] {
     std::vector<replica::KeptResult> results;
     for (const auto& asked : group)
-      if (asked->noted && !asked->result.empty())
-        results.push_back({*asked->conditional.request, asked->result});
+      if (const auto id = ProvingId(asked->conditional);
+          id && asked->noted && !asked->result.empty())
+        results.push_back({*id, asked->result});
     return results;
   };
   Made made;
@@ -443,16 +466,17 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(
         .Observe(std::get<0>(place), ReadSizes::Kind::kPartition, static_cast<int64_t>(each));
     if (group.size() > 1 && each * group.size() > kGroupBytesMax)
       return base::InvalidRequest("the rows are too large for a group");
+    notes_are_write = false;
     THOLOS_ASSIGN_OR_RETURN(std::optional<data::Mutation> write,
                             DecideInOrder(place, group, found, first, nullptr, &made));
     if (write.has_value()) return write;
-    if (!deciding.read.elements.empty() && !group[0]->repeated &&
+    if (!deciding.read.elements.empty() && group[0]->earlier < Earlier::kTakenForResend &&
         !shard_.options.faults.Has("elements_shown_as_whole"))
       return absl::OutOfRangeError("the answer needs whole collections");
     // A proposal needs a write, so without rows the notes take their place.
     const std::vector<base::Uuid> notes = deciding.applied();
     if (notes.empty()) return std::nullopt;
-    for (const auto& asked : group) asked->noted = false;
+    notes_are_write = true;
     return replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, notes, first,
                                      shard_.clock.WallSeconds());
   };
@@ -463,6 +487,10 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(
   // Those who still wait are told by their functions what they have found.
   deciding.confirm = [&](size_t number, const data::Partition& found, data::Timestamp first) {
     (void)DecideInOrder(place, group, found, first, &remembered[number], &made);
+  };
+  deciding.gives_way = [&] {
+    return std::ranges::all_of(
+        group, [this](const auto& asked) { return asked->given_up || Redirects(*asked); });
   };
   co_return co_await proposer_.Decide(deciding, written);
 }

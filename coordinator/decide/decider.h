@@ -29,6 +29,7 @@
 #include "coordinator/conditional.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/decide/proposer.h"
+#include "coordinator/decide/resend.h"
 #include "coordinator/partition_map.h"
 #include "coordinator/shard_context.h"
 
@@ -87,9 +88,8 @@ class Decider {
     std::optional<data::Mutation> write;  // only with `needs_more`
     bool given_up = false;  // nobody waits, and what its function refers to may be gone
     bool applied = false;
-    bool noted = false;                           // The proposal has its notes.
-    bool repeated = false;                        // it was applied before, as the same request
-    bool superseded = false;                      // resend.h
+    bool noted = false;  // The proposal has its notes.
+    Earlier earlier = Earlier::kNothing;
     bool discarded = false;                       // replica::DiscardedRequest
     data::Timestamp ballot = data::kNoTimestamp;  // Settled::ballot
     std::string result;                           // to be kept
@@ -108,6 +108,7 @@ class Decider {
   base::Task<absl::StatusOr<bool>> Ask(std::shared_ptr<Asked> asked);
   absl::Status CheckAvailable(const Asked& asked);
   base::Task<absl::Status> MeetLevel(std::shared_ptr<Asked> asked);
+  bool Redirects(const Asked& asked);
   static bool IsAmong(const Group& group, const Asked& repeated);
   base::Task<void> DecideAll(Place place);
   // What each of a group writes, in their order; kept where there are several.

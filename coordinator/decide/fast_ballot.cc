@@ -65,7 +65,8 @@ base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Accepto
   base::Event& second = round->granted().empty() ? round->decided() : round->complete();
   co_await second.WaitUntil(
       std::min(deadline, heard + std::max(kSecondAcceptorWait, (heard - began) / 4)));
-  if (round->complete().is_set()) co_return FastBallotResult{Outcome::kChosen};
+  if (round->complete().is_set())
+    co_return FastBallotResult{.outcome = Outcome::kChosen, .is_everywhere = true};
 
   if (!round->granted().empty()) {
     if (shard.options.faults.Has("one_accept_suffices"))

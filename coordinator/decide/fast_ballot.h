@@ -46,6 +46,7 @@ struct FastBallotResult {
   // another proposer may have chosen a write with the same timestamp. A later proposal that names the ballot
   // then proves nothing. This returns true once such an answer has arrived.
   std::function<bool()> is_unique = [] { return false; };
+  bool is_everywhere = false;  // For kChosen: both other acceptors have accepted it.
 };
 
 // The expectations in `message` come from Acceptor::Peek, and its last proposal is not open. `plan` and `message` outlive

@@ -186,7 +186,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(const Deciding& dec
                                                              replica::Ballot* written) {
   Attempts attempts;
   absl::StatusOr<std::optional<replica::Ballot>> chosen = std::nullopt;
-  if (deciding.may_write) chosen = co_await TryFastBallot(deciding, &attempts);
+  if (deciding.may_write) chosen = co_await TryFastBallot(deciding, *written, &attempts);
   if (chosen.ok() && chosen->has_value()) {
     *written = **chosen;
     co_return written->moment;
@@ -205,7 +205,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(const Deciding& dec
 }
 
 base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBallot(
-    const Deciding& deciding, Attempts* attempts) {
+    const Deciding& deciding, const replica::Ballot& written, Attempts* attempts) {
   absl::StatusOr<Rows> rows = Plan(deciding);
   if (!rows.ok() || !AllowsFastBallot(shard_, rows->plan)) co_return std::nullopt;
   replica::PrepareAcceptMessage message{{deciding.place, {}, deciding.requests, deciding.read}};
@@ -215,6 +215,8 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   std::vector<replica::PrepareAnswer> own;
   own.push_back(*std::move(peeked));
   const absl::StatusOr<Standing> standing = StandingOf(own);
+  if (standing.ok() && standing->open() && standing->moment != written.moment)
+    attempts->gives_way = GivesWay(deciding);
   if (!standing.ok() || standing->open()) co_return std::nullopt;
 
   const data::Timestamp latest =
@@ -241,6 +243,7 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   FastBallotResult result =
       co_await RunFastBallot(shard_, acceptor_, rows->plan, message, deciding.deadline);
   attempts->latest = std::max(result.latest, ballot.moment);
+  attempts->gives_way = result.latest > ballot.moment && GivesWay(deciding);
   if (result.outcome == FastBallotResult::Outcome::kNotProposed) co_return std::nullopt;
   attempts->may_be_applied = true;
   if (result.outcome == FastBallotResult::Outcome::kInDoubt) {
@@ -250,6 +253,8 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
     NoteStep(deciding.trace, "the replicas did not accept the proposal without a prepare round");
     co_return std::nullopt;
   }
+  if (deciding.chosen_lock != nullptr)
+    deciding.chosen_lock->is_everywhere = [all = result.is_everywhere] { return all; };
   if (deciding.trace != nullptr) NoteStep(deciding.trace, "decided without a prepare round");
   // Each of these can be as large as the write.
   std::string().swap(message.proposal);
@@ -265,8 +270,18 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
   std::vector<Doubt>& doubts = attempts->doubts;
   absl::Duration took;                           // by the last round
   data::Timestamp settled = data::kNoTimestamp;  // known before the round began
-  const auto back_off = [&] { return Pause(++attempts->lost, took, deciding.deadline); };
+  data::Timestamp tried = INT64_MAX;             // the last ballot
+  const auto back_off = [&] {
+    attempts->gives_way = attempts->latest >= tried && GivesWay(deciding, took);
+    return Pause(++attempts->lost, took,
+                 attempts->gives_way ? shard_.clock.Now() : deciding.deadline);
+  };
   while (shard_.clock.Now() < deciding.deadline) {
+    if (std::exchange(attempts->gives_way, false)) {
+      if (auto outcome = co_await GiveWay(deciding, attempts)) co_return *std::move(outcome);
+      co_await Pause(attempts->lost, took, deciding.deadline);
+      continue;
+    }
     // 1. A promise of a quorum, and what is there.
     const absl::StatusOr<Rows> rows = Plan(deciding);
     if (!rows.ok()) {
@@ -276,6 +291,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     }
     THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot,
                                co_await NextBallot(deciding, attempts->latest));
+    tried = ballot.moment;
     const base::MonotonicTime began = shard_.clock.Now();
     THOLOS_CO_ASSIGN_OR_RETURN(const std::shared_ptr<PrepareRound> round,
                                co_await Prepare(deciding, *rows, ballot, attempts));
@@ -314,6 +330,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       if (!passes) continue;
     } else if (standing.open() && standing.moment != written->moment && !truncated &&
                !faults.Has("open_ignored")) {
+      if (!attempts->may_be_applied && GivesWay(deciding, took)) co_return Forwarding::Redirect();
       THOLOS_CO_ASSIGN_OR_RETURN(
           const bool recovered,
           co_await Recover(deciding, ballot, standing, mine != doubts.end(), attempts));
@@ -524,6 +541,8 @@ base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballo
                         {.write = true, .write_type = std::string(WriteTypeName(WriteType::kCas))}),
                     round->failed());
   }
+  if (deciding.chosen_lock != nullptr)
+    deciding.chosen_lock->is_everywhere = [round] { return round->complete().is_set(); };
   if (shard_.options.faults.Has("accepted_by_one") && !round->granted().empty()) co_return true;
   co_return round->verdict() == Verdict::kEnough;
 }
@@ -533,7 +552,7 @@ base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballo
 base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica::Ballot& ballot,
                                          Proposal proposal) {
   if (IsTransactionRecord(proposal.write)) {
-    *deciding.lock_names = std::move(proposal.recent);
+    deciding.chosen_lock->recent = std::move(proposal.recent);
     co_return absl::OkStatus();
   }
   THOLOS_CO_ASSIGN_OR_RETURN(replica::Write parsed,
@@ -543,11 +562,9 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
   const bool notes_last = faults.Has("request_notes_last");
   const ConsistencyLevel level =
       faults.Has("settled_unwritten") ? ConsistencyLevel::kOne : QuorumLevelOf(deciding.serial);
-  if (!proposal.requests.empty() &&
-      std::ranges::all_of(proposal.requests, replica::IsDerivedRequest)) {
-    // These notes end before an open proposal can be discarded, so they need not precede the rows.
+  if (!proposal.requests.empty() && std::ranges::all_of(proposal.requests, replica::IsBriefNote)) {
     std::vector<base::Task<absl::Status>> both;
-    both.push_back(NoteRequests(deciding, ballot, proposal.requests));
+    both.push_back(NoteRequests(deciding, ballot, proposal.requests, proposal.results));
     both.push_back(WriteAt(write, level, deciding));
     const std::vector<absl::Status> written = co_await base::WhenAll(std::move(both));
     for (const absl::Status& status : written)
@@ -584,6 +601,10 @@ base::Task<absl::Status> Proposer::WriteChosen(data::Mutation chosen, Consistenc
                           .deadline = options.deadline,
                           .trace = options.trace};
   if (chosen.update.IsEmpty()) co_return absl::OkStatus();
+  if (options.forwarding != nullptr && options.forwarding->returns_writes) {
+    options.forwarding->writes.push_back(std::move(chosen));
+    co_return absl::OkStatus();
+  }
   for (data::Partition& part :
        SplitUpdate(std::move(chosen.update), shard_.options.mutation_bytes_max)) {
     const auto write = std::make_shared<const replica::Write>(

@@ -25,12 +25,20 @@
 #include "base/async/task.h"
 #include "base/random.h"
 #include "coordinator/coordinator.h"
+#include "coordinator/decide/forwarding.h"
+#include "coordinator/decide/popular_partitions.h"
 #include "coordinator/decide/proposal.h"
 #include "coordinator/decide/round.h"
 #include "coordinator/truncations.h"
 #include "coordinator/write/write.h"
 
 namespace tholos::coordinator {
+
+struct ChosenLock {
+  std::vector<data::Timestamp> recent;  // of its proposal
+  std::function<bool()> is_everywhere =
+      nullptr;  // By now, no acceptor can have an older open proposal.
+};
 
 struct Deciding {
   replica::DecisionPlace place;
@@ -60,7 +68,8 @@ struct Deciding {
   // A transaction proposes this lock (transaction/record.h), whatever `decide` returns, and leaves it open.
   std::string lock = {};
   base::Uuid transaction = {};
-  std::vector<data::Timestamp>* lock_names = nullptr;  // gets Proposal::recent of the chosen lock
+  ChosenLock* chosen_lock = nullptr;
+  std::vector<std::pair<replica::DecisionPlace, data::Timestamp>> held = {};  // Resolver::held
   // The rounds read no rows, and work after a DROP or TRUNCATE of the place's table.
   bool outlives_table = false;
   // The hybrid clock, if the write may have its timestamps. Replicas follow it, as with an ordinary write.
@@ -71,17 +80,20 @@ struct Deciding {
   std::function<void()> on_conflict = nullptr;
   // Is called with `applied`, and returns the results that are to be kept.
   std::function<std::vector<replica::KeptResult>()> results = nullptr;
+  // Is called after a conflict. If it returns true, Decide ends with Forwarding::Redirect, once nothing that it has proposed can apply.
+  std::function<bool()> gives_way = nullptr;
 };
 
 // Confined to its shard.
 class Proposer {
  public:
   Proposer(ShardContext& shard, Writer& writer, replica::Acceptor& acceptor,
-           const Truncations& truncations, base::RandomStream random)
+           const Truncations& truncations, PopularPartitions& popular, base::RandomStream random)
       : shard_(shard),
         writer_(writer),
         acceptor_(acceptor),
         truncations_(truncations),
+        popular_(popular),
         random_(std::move(random)),
         id_(base::Uuid::Random(random_)) {}
 
@@ -104,10 +116,18 @@ class Proposer {
   base::Task<absl::Status> WriteChosen(data::Mutation chosen, ConsistencyLevel serial,
                                        RequestOptions options);
 
+  // The same for the writes of a statement that has left this proposer and was applied by another.
+  base::Task<absl::Status> WriteReturned(data::Mutation chosen, ConsistencyLevel serial,
+                                         RequestOptions options);
+
   // Asks the acceptors to hold writers back for `time`, or with zero to stop that (replica/read_holds.h). It may
   // fail silently. Of `deciding` only the place, the serial level and the deadline are used.
   base::Task<void> Hold(Deciding deciding, uint64_t reader, absl::Duration time);
   uint64_t NewReader() { return random_.Next(); }
+  PopularPartitions& popular() { return popular_; }
+  // True: the request should run at another proposer, which `options.forwarding` then has as its target.
+  bool Redirects(const data::TableId& table, data::Token token, ConsistencyLevel serial,
+                 const RequestOptions& options);
 
  private:
   friend class Resolver;  // It runs the rounds that end a transaction.
@@ -131,6 +151,7 @@ class Proposer {
     data::Timestamp latest = data::kNoTimestamp;  // The next ballot must be above it.
     Progress progress = Progress({1});            // of the last prepare round
     int lost = 0;
+    bool gives_way = false;  // before its next ballot
     // The last transaction that held the partition, and when its lease ends.
     base::Uuid holder;
     base::Deadline lease_end;
@@ -145,8 +166,14 @@ class Proposer {
                                                          Attempts* attempts,
                                                          replica::Ballot* written);
   // The ballot of a write that is chosen and committed, or nothing if ordinary ballots must follow.
-  base::Task<absl::StatusOr<std::optional<replica::Ballot>>> TryFastBallot(const Deciding& deciding,
-                                                                           Attempts* attempts);
+  base::Task<absl::StatusOr<std::optional<replica::Ballot>>> TryFastBallot(
+      const Deciding& deciding, const replica::Ballot& written, Attempts* attempts);
+  // Notes a conflict, and returns whether the call should leave the partition to its proposer.
+  bool GivesWay(const Deciding& deciding, absl::Duration round = {});
+  // Learns without a ballot what became of the doubts, so that the winner of a conflict goes on undisturbed (giving_way.cc).
+  // It returns what Decide does, or nothing if it is still not known.
+  base::Task<std::optional<absl::StatusOr<data::Timestamp>>> GiveWay(const Deciding& deciding,
+                                                                     Attempts* attempts);
   // Null, without an error: the ballot was lost, or too few replicas answered.
   base::Task<absl::StatusOr<std::shared_ptr<PrepareRound>>> Prepare(const Deciding& deciding,
                                                                     const Rows& rows,
@@ -187,6 +214,7 @@ class Proposer {
   Writer& writer_;
   replica::Acceptor& acceptor_;
   const Truncations& truncations_;
+  PopularPartitions& popular_;
   base::RandomStream random_;
   const base::Uuid id_;  // of its ballots
 };

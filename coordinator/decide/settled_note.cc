@@ -52,7 +52,11 @@ base::Task<bool> ApplyOnAcceptors(ShardContext& shard, const ReplicaPlan& plan,
 base::Task<void> SendSettledNote(ShardContext& shard, ReplicaPlan plan, SettledNote note,
                                  base::Deadline deadline) {
   const bool single = plan.targets.size() == 1 && plan.dead.empty();
-  if (!single) {
+  const bool ends_only_a_lock =
+      note.lock_is_everywhere != nullptr && note.lock_is_everywhere() &&
+      std::ranges::count(plan.targets, plan.own_datacenter, &ReplicaPlan::Target::datacenter) ==
+          std::ssize(plan.targets);
+  if (!single && !ends_only_a_lock) {
     const bool all_have_it = co_await ApplyOnAcceptors(
         shard, plan, replica::MakeLastingProposal(note.place, note.ballot, note.proposal), &note,
         deadline);

@@ -5,6 +5,9 @@
 // its ballot, and the note is written again with a TTL. Otherwise a sweep completes that later
 // (state_sweep.h). A single acceptor gets the note with the TTL at once.
 //
+// So do the acceptors of a transaction's lock, if all have accepted it. No older proposal is open then, and a lock that comes back
+// writes nothing. Only within one datacenter does the sweep end such a lock.
+//
 // Only the acceptors of the round get the note. At LOCAL_SERIAL it would otherwise overwrite the open
 // proposal of a round in another datacenter.
 #pragma once
@@ -28,6 +31,8 @@ struct SettledNote {
   std::optional<replica::Ballot> promise = std::nullopt;
   // Called once, when a quorum has the note or cannot get it.
   std::function<void(bool)> on_quorum = nullptr;
+  // If set, the note ends a lock that no commit has followed, and this tells whether all acceptors have accepted it.
+  std::function<bool()> lock_is_everywhere = nullptr;
 };
 
 // `plan` comes from PlanDecision. A note that is lost costs the next proposer another round.

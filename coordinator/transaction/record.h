@@ -15,7 +15,7 @@ struct TransactionRecord {
   base::Uuid id;         // of one attempt
   uint64_t epoch = 0;    // A node of this epoch knows all the tables.
   absl::Duration lease;  // Others wait this long before they finish or abort it.
-  // The first partition of each keyspace, in lock order. The first whose keyspace exists decides the outcome.
+  // A partition of each keyspace, in lock order. The first whose keyspace exists decides the outcome.
   std::vector<replica::DecisionPlace> anchors = {};
   // Of a commit: that of its writes. Of a lock that was sent together with the anchor's: the only ballot at which that one counts.
   data::Timestamp timestamp = 0;

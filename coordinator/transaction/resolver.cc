@@ -13,6 +13,7 @@ namespace {
 
 // A record that is older than its lease by this much, by the wall clock, is not waited for.
 constexpr absl::Duration kLeaseClockSlack = absl::Seconds(1);
+constexpr int kPollsBeforeAnchor = 3;
 constexpr absl::Duration kResolverRetry = absl::Milliseconds(20);
 
 bool IsAbout(const SettledNote& note, const replica::DecisionPlace& place) {
@@ -44,6 +45,28 @@ base::Task<absl::StatusOr<Standing>> Resolver::Inspect(const Deciding& deciding)
   co_return round->verdict() == Verdict::kEnough ? StandingOf(round->granted()) : Standing();
 }
 
+// A ballot on the anchor would accept another transaction's lock anew, and its release would then miss it. So such a lock is waited out.
+base::Task<Resolver::AtAnchor> Resolver::LookAtAnchor(const TransactionRecord& record,
+                                                      const Deciding& deciding) {
+  const replica::DecisionPlace& anchor = record.anchors.front();
+  if (anchor.table == deciding.place.table && anchor.key == deciding.place.key)
+    co_return AtAnchor::kUnclear;
+  const absl::StatusOr<Standing> seen = co_await Inspect(About(anchor));
+  if (!seen.ok() || seen->moment == data::kNoTimestamp || seen->moment < record.timestamp)
+    co_return AtAnchor::kUnclear;
+  const auto there = RecordOf(seen->newest).value_or(record);
+  if (!there.has_value() || (there->id != record.id && there->is_commit()))
+    co_return AtAnchor::kSeemsGone;
+  const auto held = std::ranges::find_if(deciding.held, [&anchor](const auto& lock) {
+    return lock.first.table == anchor.table && lock.first.key == anchor.key;
+  });
+  if (there->id != deciding.transaction || held == deciding.held.end() ||
+      held->second <= record.timestamp || record.anchors.size() > 1)
+    co_return AtAnchor::kUnclear;
+  latest_ = std::max(latest_, held->second);
+  co_return AtAnchor::kReplaced;
+}
+
 base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const Standing& standing,
                                                 Proposer::Attempts* attempts) {
   THOLOS_CO_ASSIGN_OR_RETURN(std::optional<TransactionRecord> record, RecordOf(standing.newest));
@@ -57,6 +80,7 @@ base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const 
   if (record->id == deciding.transaction ||
       (record->id == attempts->holder && attempts->holder_finished && !at_anchor))
     co_return true;
+  if (proposer_.GivesWay(deciding) && !attempts->may_be_applied) co_return Forwarding::Redirect();
   if (deciding.on_conflict != nullptr) {
     deciding.on_conflict();
     if (!attempts->may_be_applied)
@@ -73,8 +97,13 @@ base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const 
     }
     const absl::Duration age =
         absl::Microseconds(PresentTime(shard_.time)) - absl::Microseconds(proposed);
-    if (shard_.clock.Now() >= attempts->lease_end || age > record->lease + kLeaseClockSlack) {
-      if (!faults.Has("lock_forgotten")) THOLOS_CO_RETURN_IF_ERROR(co_await Finish(*record));
+    // A group that has lost its coordinator leaves many locks, and only its anchor's is worth a lease.
+    AtAnchor at = AtAnchor::kUnclear;
+    if (polls >= kPollsBeforeAnchor) at = co_await LookAtAnchor(*record, deciding);
+    if (at != AtAnchor::kUnclear || shard_.clock.Now() >= attempts->lease_end ||
+        age > record->lease + kLeaseClockSlack) {
+      if (at != AtAnchor::kReplaced && !faults.Has("lock_forgotten"))
+        THOLOS_CO_RETURN_IF_ERROR(co_await Finish(*record));
       co_await Release(record->id);
       attempts->holder_finished = true;
       attempts->latest = std::max(attempts->latest, latest_);
@@ -144,6 +173,9 @@ base::Task<absl::StatusOr<Resolver::Outcome>> Resolver::Conclude(const Transacti
                                                                  size_t anchor, Aim aim) {
   Ballots run{record, anchor, aim, About(record.anchors[anchor])};
   run.attempts.latest = latest_;
+  // A commit may follow the lock on some acceptors, even if it is never chosen.
+  for (SettledNote& note : notes_)
+    if (aim == Aim::kCommit && IsAbout(note, run.deciding.place)) note.lock_is_everywhere = nullptr;
   if (aim == Aim::kCommit && !helps_ && record.anchors.size() == 1 && HasTime()) {
     THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<Outcome> outcome,
                                co_await CommitWithoutPrepare(&run));
@@ -225,7 +257,7 @@ Resolver::Step Resolver::ChooseCommit(Ballots* run, replica::Ballot ballot, Prop
     for (const absl::Status& status : written)
       if (!status.ok()) co_return status;
   }
-  AddLock(run->deciding.place, ballot.moment, std::move(recent));
+  AddLock(run->deciding.place, ballot.moment, {std::move(recent)});
   co_return next.value_or(Outcome::kWritten) == Outcome::kWritten ? Outcome::kWritten
                                                                   : Outcome::kUncertain;
 }
@@ -274,10 +306,20 @@ base::Task<absl::Status> Resolver::Apply(std::string body) {
 }
 
 void Resolver::AddLock(const replica::DecisionPlace& place, data::Timestamp ballot,
-                       std::vector<data::Timestamp> recent) {
+                       ChosenLock lock) {
   latest_ = std::max(latest_, ballot);
   std::erase_if(notes_, [&](const SettledNote& note) { return IsAbout(note, place); });
-  notes_.push_back({place, ballot, Encode(Proposal{.settled = true, .recent = std::move(recent)})});
+  notes_.push_back({.place = place,
+                    .ballot = ballot,
+                    .proposal = Encode(Proposal{.settled = true, .recent = std::move(lock.recent)}),
+                    .lock_is_everywhere = std::move(lock.is_everywhere)});
+}
+
+std::vector<std::pair<replica::DecisionPlace, data::Timestamp>> Resolver::held() const {
+  std::vector<std::pair<replica::DecisionPlace, data::Timestamp>> locks;
+  locks.reserve(notes_.size());
+  for (const SettledNote& note : notes_) locks.emplace_back(note.place, note.ballot);
+  return locks;
 }
 
 base::Task<bool> Resolver::Release(base::Uuid id) {

@@ -29,9 +29,10 @@ class Resolver {
   // Completes the transaction if it may have committed, and aborts it otherwise.
   base::Task<absl::Status> Finish(TransactionRecord record);
 
-  // The rest is for the transaction's coordinator. Proposer::Decide has returned `ballot` for a lock that names `recent`.
-  void AddLock(const replica::DecisionPlace& place, data::Timestamp ballot,
-               std::vector<data::Timestamp> recent);
+  // The rest is for the transaction's coordinator. Proposer::Decide has returned `ballot` for the lock.
+  void AddLock(const replica::DecisionPlace& place, data::Timestamp ballot, ChosenLock lock);
+  // Its locks so far, with their ballots.
+  std::vector<std::pair<replica::DecisionPlace, data::Timestamp>> held() const;
   // Not below any ballot of the transaction.
   data::Timestamp latest() const { return latest_; }
   // Commits the record's writes. Without writes, it confirms that all locks were held at one time. False: it was aborted.
@@ -51,6 +52,12 @@ class Resolver {
     kWritten,
     kGone,       // The record has left the anchor, and no proposal of this call was chosen.
     kUncertain,  // The record has left the anchor.
+  };
+  // What a look at its anchor says of a transaction whose lock was found elsewhere.
+  enum class AtAnchor : uint8_t {
+    kUnclear,
+    kSeemsGone,  // Only a ballot proves that, because the anchor's lock may be on its way.
+    kReplaced,   // A later lock of the waiter's own transaction was chosen there, so it is over.
   };
   struct Ballots {
     const TransactionRecord& record;
@@ -74,6 +81,7 @@ class Resolver {
   Step ConcludeFrom(const TransactionRecord& record, size_t first, Aim aim);
   base::Task<absl::Status> Apply(std::string body);
   base::Task<absl::StatusOr<Standing>> Inspect(const Deciding& deciding);
+  base::Task<AtAnchor> LookAtAnchor(const TransactionRecord& record, const Deciding& deciding);
   Deciding About(const replica::DecisionPlace& place) const;
   bool Exists(const data::TableId& table) const;
   bool HasTime() const { return shard_.clock.Now() < deadline_; }

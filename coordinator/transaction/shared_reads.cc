@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/decide/common.h"
+#include "coordinator/decide/resend.h"
 #include "coordinator/read/read.h"
 #include "data/codec.h"
 #include "data/pages.h"
@@ -37,8 +38,9 @@ SharedReads::SharedReads(ShardContext& shard, Decider& decider, RecentPartitions
       transaction_(transaction),
       options_(std::move(options)) {
   options_.consistency = ConsistencyLevel::kSerial;
+  options_.forwarding = nullptr;
   for (const size_t partition : transaction.only_read) {
-    THOLOS_CHECK(!transaction.request.has_value() || partition != transaction.note_partition);
+    THOLOS_CHECK(NotesOf(transaction).empty() || partition != transaction.note_partition);
     if (!changing.Has(transaction.reads[partition].key->token, shard.clock.Now()))
       shared_.push_back({partition});
   }
@@ -46,6 +48,11 @@ SharedReads::SharedReads(ShardContext& shard, Decider& decider, RecentPartitions
 
 bool SharedReads::Has(size_t partition) const {
   return std::ranges::count(shared_, partition, &Shared::partition) > 0;
+}
+
+void SharedReads::Remove(size_t partition) {
+  std::erase_if(shared_,
+                [partition](const Shared& shared) { return shared.partition == partition; });
 }
 
 // Only a ballot makes all nodes agree on whether a value has expired. One that expires this close to now needs a lock.
@@ -110,12 +117,14 @@ base::Task<absl::Status> SharedReads::ReadRows(data::ReadCommand read, data::Par
 }
 
 base::Task<absl::StatusOr<bool>> SharedReads::Confirm(const std::vector<data::Partition>& found,
-                                                      data::Timestamp timestamp) {
+                                                      data::Timestamp timestamp,
+                                                      base::Deadline deadline) {
   if (shared_.empty() || shard_.options.faults.Has("shared_reads_unconfirmed")) co_return true;
   std::vector<base::Task<absl::StatusOr<bool>>> checks;
   checks.reserve(shared_.size());
   for (const Shared& shared : shared_)
-    checks.push_back(decider_.NothingChosenAfter(shared.mark, options_));
+    checks.push_back(decider_.NothingChosenAfter(
+        shared.mark, {.consistency = options_.consistency, .deadline = deadline}));
   const auto unchanged = co_await base::WhenAll(std::move(checks));
   bool all = true;
   for (size_t i = 0; i < shared_.size(); ++i) {

@@ -43,6 +43,9 @@ class SharedReads {
               const Transaction& transaction, RequestOptions options);
 
   bool Has(size_t partition) const;
+  bool empty() const { return shared_.empty(); }
+  // The partition is locked from now on.
+  void Remove(size_t partition);
   // Marks and reads. `places` and `found` have the order of Transaction::reads.
   base::Task<absl::Status> Read(const std::vector<replica::DecisionPlace>& places,
                                 std::vector<data::Partition>* found);
@@ -51,7 +54,7 @@ class SharedReads {
   uint64_t bytes() const { return bytes_; }
   // False: the attempt must be repeated. A partition that keeps changing leaves this set, and is locked from then on.
   base::Task<absl::StatusOr<bool>> Confirm(const std::vector<data::Partition>& found,
-                                           data::Timestamp timestamp);
+                                           data::Timestamp timestamp, base::Deadline deadline);
 
  private:
   struct Shared {

@@ -38,6 +38,7 @@ struct Transaction {
   // These are as in Conditional. The first counts only for one partition. The result is kept in that of `note_partition`.
   bool in_datacenter = false;
   std::function<std::string()> result = nullptr;
+  std::optional<ForwardNote> forward = std::nullopt;
 };
 
 }  // namespace tholos::coordinator

@@ -57,6 +57,7 @@ class BatchPlan final : public Plan {
   bool is_transactional() const override {
     return std::ranges::any_of(plans_, &Plan::is_transactional);
   }
+  bool is_decided() const override { return std::ranges::any_of(plans_, &Plan::is_decided); }
   bool applies_once() const override { return std::ranges::all_of(plans_, &Plan::applies_once); }
   const auth::Needs& needs() const override { return needs_; }
 

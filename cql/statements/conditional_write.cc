@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/forwarding.h"
 #include "cql/statistics/shard_statistics.h"
 #include "data/balanced_merge.h"
 
@@ -243,18 +244,22 @@ base::Task<absl::Status> ConditionalWrite::Run(Request& request) {
         co_await request.Charge(kCopiesOfDecidedWrite * request.expanded_bytes));
   coordinator::Conditional conditional;
   conditional.read = Command(request);
-  NotePartitionWrite(*request.services, conditional.read.table, *conditional.read.key);
+  if (!coordinator::IsForwarded(request.forwarding))
+    NotePartitionWrite(*request.services, conditional.read.table, *conditional.read.key);
   conditional.serial = request.serial_consistency;
   conditional.request = request.id;
   conditional.attempt = request.attempt;
   conditional.connection_note = request.connection_note;
   request.effects.sent = coordinator::WriteType::kCas;
-  if (request.id) conditional.written = WrittenRows();
+  if (request.id || coordinator::IsForwarded(request.forwarding))
+    conditional.written = WrittenRows();
   conditional.decide = [this, &request](const data::Partition& found, data::Timestamp timestamp) {
     return Decide(found, timestamp, request);
   };
+  coordinator::RequestOptions options = request.routing;
+  options.forwarding = request.forwarding;
   THOLOS_CO_ASSIGN_OR_RETURN(const bool applied, co_await request.services->coordinator.Decide(
-                                                     std::move(conditional), request.routing));
+                                                     std::move(conditional), std::move(options)));
   request.effects = {.possible = applied};
   if (applied || changes_nothing_) {
     request.result.result = answer_.Applied();

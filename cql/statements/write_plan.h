@@ -105,6 +105,7 @@ class WritePlan final : public Plan {
   const auth::Needs& needs() const override { return needs_; }
   const WritePlan* write_plan() const override { return this; }
   bool is_transactional() const override { return ordered_; }
+  bool is_decided() const override { return ordered_ || !conditions().empty(); }
   // The id of a counter update or a conditional write is noted in its partition.
   bool applies_once() const override {
     return !has_volatile_partition() || (!counts_ && conditions().empty());

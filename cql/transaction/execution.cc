@@ -286,8 +286,7 @@ base::Task<absl::Status> RunTransaction(const TransactionProgram* program, Reque
                                        .may_write = !program->writes.empty(),
                                        .serial = request->serial_consistency,
                                        .on_repeated = [&repeated] { repeated = true; }};
-  // A resend with a derived id gets no result.
-  if (run.ReturnsValues() && request->id.has_value() && !request->connection_note.has_value())
+  if (run.ReturnsValues() && ResultIdOf(*request).has_value())
     transaction.result = [&run] { return run.ResultToKeep(); };
   // With enough spare rows nothing is narrowed, which ends the loop.
   for (uint32_t spare_rows = 4;; spare_rows *= 32) {

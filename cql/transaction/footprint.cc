@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/forwarding.h"
 #include "coordinator/transaction/record.h"
 #include "cql/statistics/shard_statistics.h"
 #include "ring/quorums.h"
@@ -76,7 +77,7 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
     // No slices would mean all rows. This one has only the row of a table without clustering columns.
     if (read.slices.empty()) read.slices.push_back({"", data::Behind("")});
     read.now_seconds = request.wall_seconds();
-    if (transaction.read_page == nullptr)
+    if (transaction.read_page == nullptr && !coordinator::IsForwarded(request.forwarding))
       (written_[&read - reads_.data()] ? NotePartitionWrite : NotePartitionRead)(
           *request.services, read.table, *read.key);
   }
@@ -87,14 +88,19 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
     transaction.connection_note = request.connection_note;
     transaction.note_partition = stable_.value_or(0);
     if (!stable_.has_value()) THOLOS_CO_RETURN_IF_ERROR(AddPartitionOfId(request, &transaction));
+    // Both runs of a forwarded statement must lock the partition that has its note.
+    if (stable_.has_value() && !transaction.own_timestamp.has_value())
+      options.forwarding = request.forwarding;
     request.effects.sent = coordinator::WriteType::kCas;
     if (transaction.result != nullptr) {
       const data::ReadCommand& noted = transaction.reads[transaction.note_partition];
       noted_ = {noted.table, *noted.key};
     }
   }
+  const bool has_note =
+      transaction.request.has_value() || coordinator::HasTwoRuns(options.forwarding);
   for (size_t i = 0; i < transaction.reads.size(); ++i)
-    if (!written_[i] && (!transaction.request || i != transaction.note_partition))
+    if (!written_[i] && (!has_note || i != transaction.note_partition))
       transaction.only_read.push_back(i);
   absl::Status outcome =
       co_await request.services->coordinator.Transact(std::move(transaction), std::move(options));

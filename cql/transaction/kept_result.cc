@@ -7,7 +7,10 @@
 #include "base/error_cause.h"
 #include "base/strings.h"
 #include "coordinator/decide/common.h"
+#include "coordinator/decide/forwarding.h"
+#include "coordinator/decide/resend.h"
 #include "cql/result_receiver.h"
+#include "cql/rows.h"
 #include "replica/decisions.h"
 
 namespace tholos::cql {
@@ -27,19 +30,6 @@ uint64_t ResultFingerprint(const Request& request, uint64_t statement_hash,
   return base::Checksum64(facts, statement_hash);
 }
 
-// Readers of a result trust its lengths.
-bool IsWellFormed(const RowsResult& result) {
-  std::string_view rest = result.rows;
-  for (uint64_t left = uint64_t{result.row_count} * result.columns->size(); left > 0; --left) {
-    if (rest.size() < sizeof(uint32_t)) return false;
-    const uint32_t length = base::LoadBigEndian32(&rest.front());
-    const size_t size = sizeof(uint32_t) + (length == UINT32_MAX ? 0 : size_t{length});
-    if (size > rest.size()) return false;
-    rest.remove_prefix(size);
-  }
-  return rest.empty();
-}
-
 absl::Status AppliedWithoutResult(coordinator::ConsistencyLevel serial) {
   return base::WithCause(
       base::ErrorCause::kApplied,
@@ -51,6 +41,12 @@ absl::Status AppliedWithoutResult(coordinator::ConsistencyLevel serial) {
 }
 
 }  // namespace
+
+std::optional<base::Uuid> ResultIdOf(const Request& request) {
+  return coordinator::ProvingId(
+      request.id, request.connection_note.has_value(),
+      request.forwarding == nullptr ? std::nullopt : request.forwarding->note);
+}
 
 std::string EncodeKeptResult(const Request& request, uint64_t statement_hash,
                              const RowsResult& result) {
@@ -79,7 +75,7 @@ base::Task<absl::Status> FetchKeptResult(const Request* request, uint64_t statem
   options.consistency = coordinator::QuorumLevelOf(serial);
   const absl::StatusOr<coordinator::ReadPage> page = co_await request->services->coordinator.Read(
       replica::ReadKeptResult({decisions->id, table, std::move(key)},
-                              request->id.value_or(base::Uuid()),
+                              ResultIdOf(*request).value_or(base::Uuid()),
                               request->services->clock.WallSeconds()),
       std::move(options));
   if (!page.ok())

@@ -17,6 +17,9 @@ namespace tholos::cql {
 
 inline constexpr size_t kKeptRowBytesMax = 4096;
 
+// The id under which the result is kept, if any. A resend with a derived id gets no result.
+std::optional<base::Uuid> ResultIdOf(const Request& request);
+
 // Returns nothing if the rows are too large, or the cluster's format level is too low.
 std::string EncodeKeptResult(const Request& request, uint64_t statement_hash,
                              const RowsResult& result);

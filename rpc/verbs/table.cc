@@ -9,6 +9,7 @@
 #include "rpc/verbs/copies.h"
 #include "rpc/verbs/counter_cut.h"
 #include "rpc/verbs/datacenters.h"
+#include "rpc/verbs/forward_statement.h"
 #include "rpc/verbs/health.h"
 #include "rpc/verbs/hold.h"
 #include "rpc/verbs/log_hash.h"
@@ -105,6 +106,7 @@ constexpr VerbRow kVerbRows[] = {
     {kLogRelayProposeVerb, "LOG_RELAY_PROPOSE", VerbClass::kUrgent},
     {kLogRelayReadVerb, "LOG_RELAY_READ", VerbClass::kUrgent},
     {kRestartCheckVerb, "RESTART_CHECK", VerbClass::kUrgent},
+    {kForwardStatementVerb, "FORWARD_STATEMENT", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -1,6 +1,7 @@
 // Transactions over several partitions under a nemesis (workload.h).
 
 #include "base/strings.h"
+#include "rpc/verbs/forward_statement.h"
 #include "tests/sim/workloads/transfers.h"
 #include "tests/sim/world/clients.h"
 #include "tests/sim/world/nemesis.h"
@@ -10,8 +11,9 @@ namespace {
 
 class TransactionsWorkload : public Workload {
  public:
-  TransactionsWorkload(const RunOptions& options, const Topology& topology)
+  TransactionsWorkload(const RunOptions& options, const Topology& topology, bool is_popular)
       : Workload(options, topology),
+        is_popular_(is_popular),
         replication_(topology.replication),
         orders_reads_(options.seed % 7 < 4),
         nemesis_(cluster(), planner()),
@@ -58,6 +60,10 @@ class TransactionsWorkload : public Workload {
     // Now and then all that a node sends is held up for longer than a lease.
     cluster().network().SetFilter([this](const rpc::SimNetwork::Sent& sent) {
       const base::MonotonicTime now = simulation().now();
+      // A forward or its answer is lost, or comes after the second run.
+      if (sent.verb == rpc::kForwardStatementVerb && random().Chance(0.03))
+        return random().Chance(0.5) ? absl::InfiniteDuration()
+                                    : absl::Milliseconds(random().Between(1, 2500));
       if (now > stall_end_ && !sent.answer &&
           (sent.verb == rpc::Verb::kPrepare || sent.verb == rpc::Verb::kAccept) &&
           random().Chance(0.005)) {
@@ -66,14 +72,14 @@ class TransactionsWorkload : public Workload {
       }
       return sent.from == stalled_ && now < stall_end_ ? stall_end_ - now : absl::ZeroDuration();
     });
-    for (int c = 0; c < 6; ++c)
+    for (int c = 0; c < (is_popular_ ? 16 : 6); ++c)
       clients_.Start([this](const Clients::Next& next) {
         transfers_.Act([next](const absl::Status&) { next(); });
       });
     simulation().RunFor(absl::Seconds(4));
     nemesis_.Start();
     StartRingChanges();
-    simulation().RunFor(absl::Seconds(ring_changes() ? 40 : 15));
+    simulation().RunFor(absl::Seconds((ring_changes() ? 40 : 15) / (is_popular_ ? 2 : 1)));
     nemesis_.StopAndHeal();
     simulation().RunFor(absl::Seconds(3));
     // Nobody but the guards finishes what this interrupts.
@@ -91,6 +97,7 @@ class TransactionsWorkload : public Workload {
     report().faults = nemesis_.faults();
   }
 
+  const bool is_popular_;
   const std::string replication_;
   const bool orders_reads_;
   Nemesis nemesis_;
@@ -101,13 +108,21 @@ class TransactionsWorkload : public Workload {
   base::MonotonicTime stall_end_;
 };
 
+Topology TopologyOfTransfers(uint64_t seed) {
+  const uint64_t kind = seed % 8;
+  if (kind == 5) return ChangingRing(seed / 8 % 2);
+  if (kind == 3) return TwoDatacenters(2);
+  return kind % 2 == 1 ? ThreeRacks() : OneDatacenter();
+}
+
 }  // namespace
 
 RunReport RunTransactions(const RunOptions& options) {
-  const uint64_t kind = options.seed % 8;
-  if (kind == 5) return TransactionsWorkload(options, ChangingRing(options.seed / 8 % 2)).Run();
-  if (kind == 3) return TransactionsWorkload(options, TwoDatacenters(2)).Run();
-  return TransactionsWorkload(options, kind % 2 == 1 ? ThreeRacks() : OneDatacenter()).Run();
+  return TransactionsWorkload(options, TopologyOfTransfers(options.seed), false).Run();
+}
+
+RunReport RunPopularTransactions(const RunOptions& options) {
+  return TransactionsWorkload(options, TopologyOfTransfers(options.seed), true).Run();
 }
 
 }  // namespace tholos::sim

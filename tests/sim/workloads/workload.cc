@@ -16,6 +16,7 @@ constexpr NamedWorkload kWorkloads[] = {
     {"ring", RunRing},
     {"decisions", RunDecisions},
     {"transactions", RunTransactions},
+    {"popular", RunPopularTransactions},
     {"counters", RunCounters},
     {"counters-ring", RunCountersOfRing},
     {"counters-local", RunLocalCounters},

@@ -120,6 +120,8 @@ RunReport RunDecisions(const RunOptions& options);
 // Bank transfers and list appends over several partitions, tables and keyspaces, under the same nemesis and with
 // stalled coordinators: the history is strictly serializable.
 RunReport RunTransactions(const RunOptions& options);
+// The same with so many clients that most transactions are forwarded, and commit in groups.
+RunReport RunPopularTransactions(const RunOptions& options);
 
 // Rows that change their values while others look for them by a secondary index, which in half of the runs
 // is made when there are rows already, under the nemesis of RunMixed: each search finds the rows that have
