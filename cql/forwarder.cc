@@ -238,9 +238,10 @@ base::Task<absl::StatusOr<std::string>> Forwarder::Serve(std::string bytes,
   }
   reply.has_waited = forwarding.has_waited;
   reply.has_effect = request.effects.possible;
-  // A refusal may be due to this node, and only the notes can settle an unknown outcome.
-  reply.is_final = reply.status.ok() ||
-                   (MayHaveApplied(reply) && (forwarding.is_noted || !message.note.has_value()));
+  // Other refusals may be due to this node, and only the notes can settle an unknown outcome.
+  reply.is_final = MayHaveApplied(reply)
+                       ? reply.status.ok() || forwarding.is_noted || !message.note.has_value()
+                       : reply.status.ok() || absl::IsInvalidArgument(reply.status);
   reply.warnings = std::move(request.result.warnings);
   reply.writes = std::move(forwarding.writes);
   co_return Encode(reply);

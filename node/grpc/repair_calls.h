@@ -14,6 +14,7 @@ class RepairRangeResponse;
 class ScrubRequest;
 class ScrubResponse;
 class SetRepairRequest;
+class StreamLimits;
 }  // namespace tholos::v1
 
 namespace tholos::node {

@@ -235,8 +235,7 @@ bool SurvivesLostForwards(uint64_t seed, const base::SeededBugs& faults) {
 }
 
 TEST(PopularRow, ADeadOrSilentProposerCostsNoRequest) {
-  for (uint64_t seed = 0; seed < 12; ++seed)
-    EXPECT_TRUE(SurvivesLostForwards(seed, {})) << seed;
+  for (uint64_t seed = 0; seed < 12; ++seed) EXPECT_TRUE(SurvivesLostForwards(seed, {})) << seed;
   EXPECT_FALSE(SurvivesLostForwards(2, {"forward_notes_ignored"}));
   EXPECT_FALSE(SurvivesLostForwards(3, {"forward_notes_ignored"}));
 }
