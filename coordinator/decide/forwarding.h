@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/errors.h"
+#include "base/time.h"
 #include "coordinator/conditional.h"
 #include "ring/cluster_state.h"
 
